@@ -35,14 +35,14 @@ pub use reconciliation::bill_check::{BillCheck, BillException, MovedBand};
 pub use reconciliation::change::{Change, ChangeKind};
 pub use reconciliation::check::{Check, CheckCode, CheckOutcome, CheckPart, MissingInput};
 pub use reconciliation::inputs::{
-    LeasePrices, MainMeterTotals, MonthInputs, PlantInputs, PricedImport, ReconciliationInputs,
-    SolarInputs, TableMonth, TariffInForce,
+    LeaseHours, LeasePrices, MainMeterTotals, MonthInputs, PlantInputs, PricedImport,
+    ReconciliationInputs, SolarInputs, TableMonth, TariffInForce,
 };
 pub use reconciliation::limits::{LIMITS, Limits, bill_mismatch};
 pub use reconciliation::listed::{ChangeSigner, ListedChange, OfficeReadings};
 pub use reconciliation::overcharge::{
-    EnergyComparison, Overcharge, OverchargeAnswer, OverchargeObstacle, ResaleLimit, SolarResale,
-    TenantExcess, UncountedCharges,
+    ComparedFlows, EnergyComparison, Overcharge, OverchargeAnswer, OverchargeObstacle, ResaleLimit,
+    SolarResale, TenantExcess, UncountedCharges,
 };
 pub use reconciliation::reading_period::{HandReadMeters, ReadingPeriod};
 pub use reconciliation::{

@@ -61,7 +61,8 @@ impl Coverage {
             .chain(self.backdated().map(|change| change.event))
             .filter(|it| !self.first_entries.contains(it))
             .collect();
-        events.len() + self.billing.as_ref().map_or(0, |record| record.notes.len())
+        let notes = self.billing.as_ref().map_or(0, |record| record.notes.len());
+        events.len() + notes + self.restated_factors.len()
     }
 
     fn backdated(&self) -> impl Iterator<Item = &Backdated> {

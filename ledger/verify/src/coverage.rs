@@ -9,6 +9,7 @@ use wattle_formats::books::{Booking, Energy, IntervalRun};
 use wattle_formats::derived::{Fact, Standing};
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::metering::{MeteringChange, MeteringCorrection};
+use wattle_formats::record::RestatedFactor;
 use wattle_formats::registration::MeterKind;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_state::State;
@@ -98,6 +99,9 @@ pub struct Coverage {
     /// Backdated changes, notes and disputes in the verified entries.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub billing: Option<BillingRecord>,
+    /// The restated emission factors in the verified entries, each with its event.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub restated_factors: Vec<(u64, RestatedFactor)>,
 }
 
 impl Coverage {

@@ -17,7 +17,7 @@ use wattle_formats::books::{
 };
 use wattle_formats::derived::{BillingFact, BundleState, Fact};
 use wattle_formats::entry::Entry;
-use wattle_formats::event::SignedEvent;
+use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::Hash;
 use wattle_formats::holders::Holders;
@@ -363,6 +363,7 @@ impl Summary {
                     let now = DeliveryInterval::containing(self.now);
                     self.months.books.read_action(event.body().author, action);
                     self.identifiers.read((leaf.index, now), action);
+                    self.note_restatement(leaf.index, action);
                 }
             }
             Entry::Derived {
@@ -386,6 +387,17 @@ impl Summary {
                 self.convictions.extend(conviction(leaf.index, fact));
             }
             Entry::Genesis(_) | Entry::Seal { .. } | Entry::Voters { .. } | Entry::Recovery(_) => {}
+        }
+    }
+
+    fn note_restatement(&mut self, event: u64, action: &Action) {
+        if let Action::Record(record) = action
+            && let Some(restated) = record.restated_factor()
+            && self
+                .month
+                .is_none_or(|it| it.0 / 12 == u32::from(restated.year))
+        {
+            self.coverage.restated_factors.push((event, restated));
         }
     }
 

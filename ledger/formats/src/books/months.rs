@@ -1,6 +1,7 @@
 //! The books of closed months: their documents, and the true-ups and notes that restate them.
 
 mod account;
+mod bill_inputs;
 mod derivation;
 mod estimated_load;
 mod grid;
@@ -58,6 +59,7 @@ pub struct Books {
     supplement: Supplement,
     utility: utility_records::UtilityRecords,
     estimated_load: estimated_load::EstimatedLoad,
+    bill_inputs: bill_inputs::BillInputs,
 }
 
 #[derive(Debug, Clone, Encode, Decode)]
@@ -153,6 +155,7 @@ impl Books {
         let booking = Booking::of(fact);
         self.record_fact_history(participant, fact, booking);
         self.supplement.read(participant, fact, booking);
+        self.bill_inputs.read(participant, booking);
         match (booking, fact) {
             (Booking::Point(run), _) => self.estimated_load.read(&run),
             (Booking::Interval(run), _) => self.estimated_load.settle(run.interval),

@@ -4,6 +4,7 @@
 pub(super) mod bill_check;
 pub(super) mod change;
 pub(super) mod check;
+mod credibility;
 pub(super) mod inputs;
 pub(super) mod limits;
 pub(super) mod listed;
@@ -11,7 +12,7 @@ pub(super) mod overcharge;
 pub(super) mod reading_period;
 
 use crate::billing::UtilityBill;
-use crate::books::{Emissions, LIMITS, Observed, SolarAccount};
+use crate::books::{Emissions, Observed, SolarAccount};
 use crate::derived::Dispute;
 use crate::record::{LossBalance, Override, SharedEnergy};
 use crate::registration::ParticipantId;
@@ -170,6 +171,10 @@ pub struct MoneyBalance {
     /// What the landlord owes to those who sold more than they bought.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owed_to_sellers: Option<Money>,
+    /// Whether the utility may have paid for exports on a document that is not recorded. The margin
+    /// then lacks that payment.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_export_payment: bool,
 }
 
 impl MoneyBalance {
@@ -261,6 +266,9 @@ pub struct MonthTotals {
     /// The same without the landlord's own bill, which is what the landlord keeps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kept: Option<Money>,
+    /// Whether both lack a payment for exports that is not recorded.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_export_payment: bool,
     /// Whether a round of hand readings closed the month, and missed no meter.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_read: bool,
@@ -330,24 +338,6 @@ impl Reconciliation {
         self.energy.losses.filter(|_| is_measured)
     }
 
-    /// The failed checks that contradict the meters on which the green share rests: impossible
-    /// output, and impossible losses in a month with generation. Both unmetered lighting and a
-    /// fictitious plant appear as losses, so positive losses count only above 20%.
-    pub fn green_contradictions(&self) -> impl Iterator<Item = &Check> {
-        let has_generation = self.energy.generated != Some(WattHours::ZERO);
-        self.failures().filter(move |it| {
-            let possible = 0..=LIMITS.contradicting_losses_bp;
-            let is_possible = it.value.is_none_or(|it| possible.contains(&it.into()));
-            it.impossible_output.is_some()
-                || it.code == CheckCode::Losses && !is_possible && has_generation
-        })
-    }
-
-    /// Whether there are any [`Reconciliation::green_contradictions`].
-    pub fn contradicts_green_energy(&self) -> bool {
-        self.green_contradictions().next().is_some()
-    }
-
     /// The month's row in a list of months.
     pub fn totals(&self) -> MonthTotals {
         MonthTotals {
@@ -361,6 +351,7 @@ impl Reconciliation {
             notes: self.money.notes,
             margin: self.money.margin,
             kept: self.money.kept(),
+            lacks_export_payment: self.money.lacks_export_payment,
             is_read: self.reading_period.is_some() && !self.has_unread_meter,
             failed_checks: self.count(CheckOutcome::Failed),
         }

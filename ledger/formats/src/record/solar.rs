@@ -77,7 +77,7 @@ impl FeedInPrice {
 }
 
 /// The emission factor with which the park's reports restate a whole year.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize)]
 #[non_exhaustive]
 pub struct RestatedFactor {
     /// The year of the park's energy. The factor has its own data year.

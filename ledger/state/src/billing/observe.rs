@@ -2,14 +2,15 @@
 
 use super::meter_total::is_main_outdated;
 use super::spread::spread;
-use super::{MeterTotal, MonthDraft, Range, narrow, wide};
+use super::{MeterTotal, MonthDraft, Range, intervals, narrow, wide};
 use crate::State;
 use crate::journal::AccountId;
 use std::collections::{BTreeMap, BTreeSet};
 use wattle_formats::books::{
-    Books, HandReadMeters, LeasePrices, PricedImport, ReconciliationInputs, TariffInForce,
+    Books, HandReadMeters, LeaseHours, LeasePrices, PricedImport, ReconciliationInputs,
+    TariffInForce,
 };
-use wattle_formats::metering::{BANDS, MeterSetup};
+use wattle_formats::metering::{BANDS, BandWindow, MeterSetup};
 use wattle_formats::record::DemandLine;
 use wattle_formats::registration::{MeterKind, ParticipantId, Role, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
@@ -43,6 +44,12 @@ impl State {
             let draft = drafts.iter().find(|it| it.month == month);
             inputs.set_solar(month, self.solar_inputs(period.into(), draft));
 
+            let hours = inputs.lease_hours(month);
+            let windows = books.priced_windows(month);
+            if draft.is_some() || !hours.iter().map(|it| &it.windows).eq(&windows) {
+                *hours = Vec::from_iter(windows.iter().map(|it| self.lease_hours(period, it)));
+            }
+
             let own = inputs.months.entry(month).or_default();
             let main = |kind| Some(MeterTotal::of_main(self, kind, period)?.energy);
             if draft.is_some_and(|it| !it.is_complete) && is_main_outdated(self, period) {
@@ -60,7 +67,8 @@ impl State {
             own.tariffs = self.tariffs_in_force(period);
             own.feed_in = self.registry.terms_at(period.1).feed_in;
             // Old spot prices are pruned, so a closed month keeps the value already computed.
-            let line = books.demand_line(month).filter(|it| it.bands.is_some());
+            let line = books.band_totals(month);
+            let line = line.as_ref();
             if draft.is_some()
                 || own
                     .import
@@ -179,15 +187,10 @@ impl State {
         let imported = Vec::from_iter(curve.iter().map(|it| wide(*it).max(0)));
         let unmetered = (totals.iter().sum::<i128>() - imported.iter().sum::<i128>()).max(0);
         let even = unmetered.checked_div(curve.len() as i128)?;
-        let hours = MeterSetup {
-            windows: line.windows.clone(),
-            ..MeterSetup::default()
-        };
         let mut places = [const { Vec::new() }; BANDS];
-        for index in 0..curve.len() {
-            let at = first.plus(index as u64);
-            let local = LocalQuarter::of(at, self.registry.utc_offset_minutes());
-            places[usize::from(hours.band(local, self.day_kind(at)))].push(index);
+        let period = (first, first.plus(curve.len() as u64).minus(1));
+        for (index, (_, band)) in self.bands(period, &line.windows).enumerate() {
+            places[band].push(index);
         }
         let mut fitted = vec![WattHours::ZERO; curve.len()];
         for (total, places) in totals.into_iter().zip(places).filter(|it| !it.1.is_empty()) {
@@ -201,6 +204,44 @@ impl State {
             }
         }
         Some(fitted)
+    }
+
+    /// The intervals of a period, each with its band under the utility's hours.
+    fn bands(
+        &self,
+        period: Range,
+        windows: &[BandWindow],
+    ) -> impl Iterator<Item = (DeliveryInterval, usize)> {
+        let hours = MeterSetup {
+            windows: windows.to_vec(),
+            ..MeterSetup::default()
+        };
+        intervals(period).map(move |at| {
+            let local = LocalQuarter::of(at, self.registry.utc_offset_minutes());
+            (at, hours.band(local, self.day_kind(at)).into())
+        })
+    }
+
+    fn lease_hours(&self, period @ (_, last): Range, windows: &[BandWindow]) -> LeaseHours {
+        let registry = &self.registry;
+        let mut hours = LeaseHours::default();
+        hours.windows = windows.to_vec();
+
+        let points = registry.points().iter().map(|(_, point)| point);
+        let occupied = points.filter(|it| self.occupancy(it, period).is_some());
+        hours.points =
+            BTreeMap::from_iter(occupied.map(|it| (it.id, registry.lease_of(it, last).tariff)));
+
+        let tariffs = BTreeSet::from_iter(hours.points.values().copied());
+        for (at, band) in self.bands(period, windows) {
+            hours.bands[band] += 1;
+            for tariff in &tariffs {
+                if let Some(price) = registry.retail_at(*tariff, at) {
+                    hours.prices.entry((*tariff, price)).or_default()[band] += 1;
+                }
+            }
+        }
+        hours
     }
 
     /// Applies each lease to the park's net import. Under average pricing, none applies.

@@ -171,10 +171,10 @@ fn margin_check_does_not_count_the_landlords_solar_income_as_markup() {
 
 #[test]
 fn a_mid_month_reading_day_skips_only_the_margin_check() {
-    // The days that the two periods do not share can explain 40,000 kWh, but not 50,000.
+    // The days that the two periods do not share can explain 41,000 kWh, but not 50,000.
     for (main_kwh, utility, losses) in [
         (31_500, CheckOutcome::Passed, CheckOutcome::Passed),
-        (40_000, CheckOutcome::NotChecked, CheckOutcome::Failed),
+        (41_000, CheckOutcome::NotChecked, CheckOutcome::Failed),
         (50_000, CheckOutcome::Failed, CheckOutcome::Failed),
     ] {
         let setup = vec![

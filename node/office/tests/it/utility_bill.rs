@@ -3,14 +3,14 @@
 //! In October, the mill uses 6,000 kWh at the peak and 4,000 in the valley, and the shop 1,500 and
 //! 500. The main meter counts 12,240 kWh, so 240 are lost.
 
-use wattle_formats::books::{CheckCode, OverchargeAnswer};
+use wattle_formats::books::{CheckCode, OverchargeAnswer, OverchargeObstacle};
 use wattle_formats::edition::EDITIONS;
 use wattle_market::units::WattHours;
 use wattle_office::plan::{DoubtCode, pass_on};
 use wattle_office::review::Reviewed;
 
 use super::bills::two_band_prices;
-use super::office::{Office, at, month, uniform, yuan};
+use super::office::{Office, at, month, price, uniform, yuan};
 
 const SHEET: &str = "\
 2026年10月电费表
@@ -186,6 +186,39 @@ fn stated_zero_does_not_override_an_export_meter_that_advanced() {
 }
 
 #[test]
+fn utilitys_export_replaces_an_export_register_that_did_not_advance() {
+    let rows = format!("{ROOF}总表反向,K8,,0,0,0,0\n");
+    let query = "purchases=7726.50&bill_at=on&losses=on&exported=240&exports=96";
+    let mut office = entered(&rows, query);
+
+    let reconciled = office.oldest_draft().1;
+    assert_eq!(reconciled.energy.exported, Some(WattHours(240_000)));
+    assert_eq!(office.bills("2026-10")[0], "mill 6,615.00");
+}
+
+#[test]
+fn band_prices_reveal_a_spread_that_the_utility_lacks_unless_they_come_late() {
+    // The shop pays 1,800 CNY. Its kWh cost 1,275 at the utility's prices, plus 10%.
+    let mut office = entered("", "purchases=7726.50");
+    let verdict = office.oldest_draft().1.overcharge.unwrap();
+    assert_eq!(verdict.tenants[1].excess, Some(yuan("397.50")));
+
+    // The table's prices, scaled to the same total, would excuse a part of that.
+    office.close("2026-10");
+    let mut lines = office.desk().park().registry.utility_lines()[0].clone();
+    lines.prices[1] = Some(price("0.92"));
+    lines.prices[3] = Some(price("0.15"));
+    office.submit(lines.action());
+    let later = office.desk().reconciled("2026-10").overcharge.unwrap();
+    assert!(later.excess < verdict.excess);
+    assert!(
+        later
+            .obstacles
+            .contains(&OverchargeObstacle::ReplacedUtilityBill)
+    );
+}
+
+#[test]
 fn record_after_the_approval_changes_no_shared_losses_and_is_listed() {
     let mut office = entered(ROOF, "purchases=7726.50&bill_at=on&losses=on&no_export=on");
     office.close("2026-10");
@@ -225,6 +258,7 @@ pub(crate) fn capacity_for_ratings(rating: &str) -> Reviewed {
     );
     office.import_list(&list, "from=2026-11-01T00:00");
     office.advance("2026-12-02");
-    let bill = "imported=30000&purchases=25000&capacity=300&basic_price=26.3&pass_capacity=on";
+    let bill = "choices=1&imported=30000&purchases=25000&capacity=300&basic_price=26.3&\
+        pass_capacity=on";
     office.desk().utility_bill("2026-11", bill)
 }

@@ -3,10 +3,11 @@
 use super::Books;
 use super::account::BilledPeriod;
 use crate::books::{ListedChange, MonthClose, Observed, narrow};
+use crate::metering::BandWindow;
 use crate::record::{DemandLine, Record};
 use std::collections::BTreeSet;
 use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
-use wattle_market::units::WattHours;
+use wattle_market::units::{Price, WattHours};
 
 impl Books {
     pub(super) fn read_grid_record(&mut self, record: &Record) {
@@ -43,6 +44,37 @@ impl Books {
     /// The latest demand line that was recorded for a month.
     pub fn demand_line(&self, month: LocalMonth) -> Option<&DemandLine> {
         self.history.demand_lines.get(&month)
+    }
+
+    /// The same, unless it only repeats lines that followed the month's approval.
+    pub(super) fn demand_line_at_approval(&self, month: LocalMonth) -> Option<&DemandLine> {
+        let latest = self.utility_lines(month);
+        let late = latest.filter(|_| latest != self.utility.approved(month));
+        let repeated = late.and_then(|it| it.demand_line());
+        self.demand_line(month)
+            .filter(|it| Some(*it) != repeated.as_ref())
+    }
+
+    /// The band totals to which a month's load curve is scaled, in the form of a demand line. Lines
+    /// that followed the approval count only by their prices, so that their effect can be told.
+    pub fn band_totals(&self, month: LocalMonth) -> Option<DemandLine> {
+        let approved = self.utility.approved(month).map(|lines| {
+            let mut line = DemandLine::new(month, 0, Price::ZERO);
+            (line.bands, line.windows) = (lines.energies, lines.windows.clone());
+            line
+        });
+        let all = [self.demand_line_at_approval(month).cloned(), approved];
+        all.into_iter().flatten().find(|it| it.bands.is_some())
+    }
+
+    /// The utility's hours in the latest lines of a month and in the approved ones, if they have
+    /// prices.
+    pub fn priced_windows(&self, month: LocalMonth) -> Vec<&[BandWindow]> {
+        let all = [self.utility_lines(month), self.utility.approved(month)];
+        let priced = all.into_iter().flatten().filter(|it| it.has_prices());
+        let mut windows = Vec::from_iter(priced.map(|it| it.windows.as_slice()));
+        windows.dedup();
+        windows
     }
 
     /// The import in a period within one month. For a whole month it is the main meter's, or the

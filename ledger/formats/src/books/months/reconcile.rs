@@ -1,8 +1,9 @@
 //! Reconciles months from the books and the ledger's state.
 
-mod billed_energy;
+mod balance;
 mod cash;
 mod energy;
+mod estimate;
 mod export;
 mod history;
 mod legacy;
@@ -12,8 +13,10 @@ mod money;
 mod overcharge;
 mod periods;
 mod plants;
+mod registers;
 mod sharing;
 mod solar;
+mod utility_inputs;
 mod weighting;
 
 use super::account::AccountMonth;
@@ -25,7 +28,7 @@ use crate::books::{
 };
 use crate::derived::Fact;
 use crate::record::{Override, SharedEnergy, UtilityLines};
-use crate::registration::ParticipantId;
+use crate::registration::{MeterId, ParticipantId};
 use std::collections::BTreeMap;
 use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
 use wattle_market::point::PointId;
@@ -58,14 +61,18 @@ struct Reconciler<'a> {
     table_month: TableMonth<'a>,
     accounts: BTreeMap<LocalMonth, Vec<(ParticipantId, &'a AccountMonth)>>,
     restated: BTreeMap<(ParticipantId, LocalMonth), RestatementDelta>,
+    /// The days that each meter's true-ups correct, and the net use that they add.
+    true_ups: BTreeMap<MeterId, Vec<(IntervalRange, i128)>>,
     /// The result of comparing the books' debts with the ledger's balances.
     balances: Check,
 }
 
 /// The month being reconciled.
+#[derive(Clone, Copy)]
 struct ClosedMonth<'a> {
     all: &'a Reconciler<'a>,
     month: LocalMonth,
+    is_draft: bool,
     close: &'a Close,
     accounts: &'a [(ParticipantId, &'a AccountMonth)],
     inputs: Option<&'a MonthInputs>,
@@ -176,12 +183,21 @@ impl<'a> Reconciler<'a> {
             let key = (change.participant, LocalMonth::of(change.first, offset));
             RestatementDelta::add(restated.entry(key).or_default(), &change);
         }
+
+        let mut true_ups = BTreeMap::<_, Vec<_>>::new();
+        for ((_, it), change) in books.true_ups.iter().zip(books.whole_true_ups(offset)) {
+            let days = IntervalRange::new(it.since, change.last);
+            let own = true_ups.entry(it.meter).or_default();
+            own.push((days, change.energy().net_import()));
+        }
+
         Reconciler {
             books,
             inputs,
             table_month,
             accounts,
             restated,
+            true_ups,
             balances,
         }
     }
@@ -190,6 +206,7 @@ impl<'a> Reconciler<'a> {
         Some(ClosedMonth {
             all: self,
             month,
+            is_draft: false,
             close: self.books.closes.get(&month)?,
             accounts: self.accounts.get(&month).map_or(&[], Vec::as_slice),
             inputs: self.inputs.months.get(&month),
@@ -204,15 +221,19 @@ impl<'a> Reconciler<'a> {
     }
 
     fn reconcile(&'a self, month: LocalMonth, is_draft: bool) -> Option<Reconciliation> {
-        let own = self.month(month)?;
+        let own = ClosedMonth {
+            is_draft,
+            ..self.month(month)?
+        };
         let mut energy = own.energy();
-        let money = own.money();
+        let judged = own.judge_energy();
+        let money = own.money(&energy);
         let payouts = own.payouts();
         let solar = own.solar_account(&energy);
 
         let mut checks = [
             own.identities(),
-            own.energy_checks(&energy),
+            own.energy_checks(&energy, &judged),
             own.money_checks(&money, &energy, solar.as_ref()),
             own.cash_checks(&payouts),
             own.ratio_checks(),
@@ -220,9 +241,7 @@ impl<'a> Reconciler<'a> {
             own.use_checks(),
         ]
         .concat();
-        own.skip_checks_of_unequal_periods(&energy, &mut checks);
-        let is_shift = |it: &Check| it.code == CheckCode::Losses && it.has_unequal_periods();
-        if checks.iter().any(is_shift) {
+        if !own.skip_checks_of_unequal_periods(&energy, &mut checks) {
             // The difference between two periods is no measurement of losses.
             energy.losses = None;
             energy.losses_bp = None;
@@ -244,20 +263,22 @@ impl<'a> Reconciler<'a> {
         });
         let has_later_readings = own.restated_sum(|it| it.has_true_ups.into()) > 0
             || energy.source == Some(GridSource::MainMeterProrated);
+        let has_moving_window = judged
+            .balance
+            .as_ref()
+            .is_some_and(|it| it.is_provisional());
         for check in checks
             .iter_mut()
             .filter(|it| it.outcome == CheckOutcome::Failed)
         {
-            check.explain(
-                month,
-                overrides,
-                has_later_readings && !is_corrected && !is_draft,
-            );
+            let has_window = matches!(check.code, CheckCode::Losses | CheckCode::UtilityEnergy);
+            let can_move = has_later_readings || has_window && has_moving_window;
+            check.explain(month, overrides, can_move && !is_corrected && !is_draft);
         }
 
         let offset = self.inputs.utc_offset_minutes;
         let grid_import = self.books.grid_import(own.close.sums.period, offset);
-        Some(Reconciliation {
+        let mut result = Reconciliation {
             month,
             utc_offset_minutes: self.inputs.utc_offset_minutes,
             is_draft,
@@ -278,7 +299,7 @@ impl<'a> Reconciler<'a> {
             payouts,
             open_disputes: own.open_disputes(),
             browser_changes: own.browser_changes(),
-            overcharge: Some(own.overcharge(&checks, &energy, solar.as_ref())),
+            overcharge: Some(own.overcharge(&checks, &judged, solar.as_ref())),
             listed_changes,
             listed_signers,
             is_read_at_ends: own
@@ -298,7 +319,9 @@ impl<'a> Reconciler<'a> {
             },
             overridden_warnings: draft_overrides(overrides),
             limits: LIMITS.version,
-        })
+        };
+        result.withdraw_contradicted_figures();
+        Some(result)
     }
 }
 

@@ -10,7 +10,7 @@ use bincode::{Decode, Encode};
 /// Books without a version start with their number of accounts, which is never this large.
 const HAS_VERSION: u64 = u64::MAX;
 /// Version 1 adds the supplement, version 2 the balances of shared losses, and version 3 the lines
-/// of utility bills and the estimated load.
+/// of utility bills, the estimated load and the bills' inputs.
 const VERSION: u32 = 3;
 
 impl Encode for Books {
@@ -20,7 +20,8 @@ impl Encode for Books {
         self.supplement.encode(encoder)?;
         self.history.sharing.balances.encode(encoder)?;
         self.utility.encode(encoder)?;
-        self.estimated_load.encode(encoder)
+        self.estimated_load.encode(encoder)?;
+        self.bill_inputs.encode(encoder)
     }
 }
 
@@ -71,6 +72,7 @@ impl<Context> Decode<Context> for Books {
         if version >= 3 {
             books.utility = Decode::decode(decoder)?;
             books.estimated_load = Decode::decode(decoder)?;
+            books.bill_inputs = Decode::decode(decoder)?;
         } else {
             books.estimated_load = EstimatedLoad::since(books.history.curve_end());
         }

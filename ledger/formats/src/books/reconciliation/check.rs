@@ -163,6 +163,12 @@ pub struct Check {
     /// Why a plant's output cannot be solar energy, if that is the failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub impossible_output: Option<ImpossibleOutput>,
+    /// Whether missed readings or unequal periods could explain the failure, though it is unlikely.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_uncertain: bool,
+    /// The first and the last month, if it compares several together.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub months: Option<(LocalMonth, LocalMonth)>,
 }
 
 impl Check {
@@ -180,6 +186,8 @@ impl Check {
             reason: None,
             lapsed: None,
             impossible_output: None,
+            is_uncertain: false,
+            months: None,
         }
     }
 
@@ -209,15 +217,10 @@ impl Check {
         }
     }
 
-    /// Marks the check as not checked if unequal periods can explain its value.
-    pub(crate) fn unless_explained(self, is_explained: bool) -> Check {
-        if is_explained {
-            Check {
-                outcome: CheckOutcome::NotChecked,
-                ..self
-            }
-        } else {
-            self
+    pub(crate) fn over(self, (first, last): (LocalMonth, LocalMonth)) -> Check {
+        Check {
+            months: (first != last).then_some((first, last)),
+            ..self
         }
     }
 
@@ -255,7 +258,12 @@ impl Check {
         match self.code {
             _ if self.outcome != CheckOutcome::Failed => None,
             CheckCode::Identity => Some(OverchargeObstacle::Identity),
-            CheckCode::UtilityEnergy => Some(OverchargeObstacle::UtilityEnergy),
+            // Less import or more export raises the utility's price.
+            CheckCode::UtilityEnergy => {
+                let is_low = self.value < self.limits.map(|it| it.0);
+                let is_export = self.part == Some(CheckPart::Export);
+                (is_low != is_export).then_some(OverchargeObstacle::UtilityEnergy)
+            }
             CheckCode::Losses if self.value < Some(0) => Some(OverchargeObstacle::NegativeLosses),
             CheckCode::UtilityPrice if self.part != Some(CheckPart::Change) => {
                 Some(OverchargeObstacle::UtilityPrice)

@@ -3,8 +3,9 @@
 use super::reading_period::{HandReadMeters, ReadingPeriod};
 use crate::books::MeasuredOutput;
 use crate::keys::PublicKey;
+use crate::metering::{BANDS, BandWindow};
 use crate::record::DemandLine;
-use crate::registration::{CarbonFactor, MeterId, ParticipantId};
+use crate::registration::{CarbonFactor, MeterId, ParticipantId, TariffId};
 use bincode::de::Decoder;
 use bincode::enc::Encoder;
 use bincode::error::{DecodeError, EncodeError};
@@ -59,6 +60,11 @@ impl ReconciliationInputs {
     pub fn set_solar(&mut self, month: LocalMonth, solar: SolarInputs) {
         self.restored.solar.insert(month, solar);
     }
+
+    /// The hours of a month's leases, for each set of the utility's hours that it has had.
+    pub fn lease_hours(&mut self, month: LocalMonth) -> &mut Vec<LeaseHours> {
+        self.restored.hours.entry(month).or_default()
+    }
 }
 
 /// The inputs that take no bytes when they are stored, because that format is older than they are.
@@ -68,6 +74,7 @@ pub(crate) struct Restored {
     pub(crate) periods: BTreeMap<LocalMonth, ReadingPeriod>,
     pub(crate) meters: BTreeMap<LocalMonth, HandReadMeters>,
     pub(crate) solar: BTreeMap<LocalMonth, SolarInputs>,
+    pub(crate) hours: BTreeMap<LocalMonth, Vec<LeaseHours>>,
 }
 
 impl Encode for Restored {
@@ -162,6 +169,20 @@ pub struct LeasePrices {
     pub demand_price: i128,
     /// The park's whole capacity charge, if it shares that.
     pub capacity_charge: i128,
+}
+
+/// In which of the utility's bands each price of a month's leases applies.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct LeaseHours {
+    /// The utility's hours.
+    pub windows: Vec<BandWindow>,
+    /// The number of intervals in each band.
+    pub bands: [u32; BANDS],
+    /// How many of them have each price of each tariff.
+    pub prices: BTreeMap<(TariffId, Price), [u32; BANDS]>,
+    /// The tariff of each point that was occupied.
+    pub points: BTreeMap<PointId, TariffId>,
 }
 
 /// The main meters' import and export in a month.

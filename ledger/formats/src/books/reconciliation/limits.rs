@@ -6,7 +6,7 @@ use wattle_market::units::WattHours;
 
 /// The current limits. Raise the version with every change, because approvals record it.
 pub const LIMITS: Limits = Limits {
-    version: 2,
+    version: 3,
     utility_energy_percent: 3,
     utility_without_main_meter_percent: 20,
     energy_tolerance_wh: 1_000,
@@ -92,8 +92,13 @@ impl Limits {
         percent: i128,
     ) -> RangeInclusive<i128> {
         let turnover = i128::from(bill.imported.0) + i128::from(bill.exported.0);
-        let tolerance = (turnover * percent / 100).max(self.energy_tolerance_wh);
+        let tolerance = self.utility_tolerance(turnover, percent);
         i128::from(metered.0) - tolerance..=i128::from(metered.0) + tolerance
+    }
+
+    /// How far such figures may differ in a park whose import plus export is `turnover`.
+    pub(crate) fn utility_tolerance(&self, turnover: i128, percent: i128) -> i128 {
+        (turnover.saturating_mul(percent) / 100).max(self.energy_tolerance_wh)
     }
 }
 

@@ -1,6 +1,8 @@
 //! What each tenant paid above the limit on resale prices (docs/reference/overcharge.md).
 
 use crate::books::narrow;
+use crate::metering::BANDS;
+use crate::record::BasicCharge;
 use crate::registration::ParticipantId;
 use serde::{Deserialize, Serialize};
 use wattle_market::interval::LocalMonth;
@@ -78,23 +80,22 @@ pub enum OverchargeObstacle {
     ExportPrice,
     /// A utility bill that was replaced after the close would show an excess.
     ReplacedUtilityBill,
-    /// The answer depends on the park's peak or the utility's demand price, which the utility
-    /// bill's demand line gives.
+    /// The answer depends on lines of the utility bill that are missing, or on whether fees pass on
+    /// its capacity charge.
     DemandLine,
     /// The export is a cut, which later notes and true-ups may follow.
     Cut,
-    /// The bills cover other days than the utility's, and only the next month can confirm their
-    /// energy.
+    /// Only in earlier verdicts: the next month had to confirm the bills' energy.
     NextMonth,
-    /// The bills have more energy than the utility's, also together with the neighboring months.
+    /// There would be an excess without the energy that the grid connection does not confirm.
     BilledEnergy,
     /// An unusually long reading period reaches into a month without a utility bill.
     LongPeriod,
-    /// Nothing measured the park's export, so that inflated bills could hide in it.
+    /// Only in earlier verdicts: nothing measured the park's export.
     UnknownExport,
-    /// A plant reports impossible output, so that inflated bills could hide in it.
+    /// Only in earlier verdicts: a plant reported impossible output.
     ImpossibleOutput,
-    /// The meter of a plant, or of a tenant who pays a fee, was not read, so its energy is unknown.
+    /// The meter of a tenant who pays a fee was not read, so its energy is unknown.
     UnreadMeter,
 }
 
@@ -112,7 +113,7 @@ pub struct SolarResale {
     pub excess: Money,
 }
 
-/// The energy of consecutive months, whose bills cover other days than the utility's.
+/// The energy balance of a month, or of the months around it if that is more certain.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -121,20 +122,40 @@ pub struct EnergyComparison {
     pub first: LocalMonth,
     /// The last month.
     pub last: LocalMonth,
-    /// The bills' net use, prorated to those calendar months.
+    /// The bills' net use, prorated to the days of the grid's figures.
     pub billed: WattHours,
-    /// The utility's import less its export.
+    /// The import less any known export.
     pub supplied: WattHours,
+    /// The parts of those two figures. An older node has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub flows: Option<ComparedFlows>,
+}
+
+/// What entered and left the park's lines on the days of a comparison.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ComparedFlows {
+    /// The import, without added transformer losses.
+    pub imported: WattHours,
+    /// The export; null if nothing gives it.
+    pub exported: Option<WattHours>,
+    /// What the points took.
+    pub purchased: WattHours,
+    /// What they delivered.
+    pub delivered: WattHours,
+    /// How much of that may have been exported unmeasured, or is impossible output.
+    pub unknown: WattHours,
+    /// The sum of all energy that is prorated or forecast.
+    pub uncertain: WattHours,
 }
 
 /// A tenant's weighted energy, in watt-hours.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct WeightedEnergy {
-    /// At the park's lowest possible peak.
+    /// With the most favorable of the utility bill's missing lines.
     pub(crate) highest: i128,
-    /// At its estimated peak.
-    pub(crate) estimated: i128,
-    /// Under the least favorable demand line.
+    /// With the least favorable.
     pub(crate) lowest: i128,
 }
 
@@ -148,13 +169,13 @@ pub struct TenantExcess {
     /// The grid energy that was sold to the tenant.
     pub energy: WattHours,
     /// The energy of the park's own mix that would cost as much under the tenant's lease; null if
-    /// the park's load curve is unknown.
+    /// the park's load curve or its utility bill is unknown.
     pub weighted_energy: Option<WattHours>,
-    /// The same at the park's estimated peak instead of its mean load; null unless that is less.
+    /// Only in earlier verdicts: the same at the park's estimated peak.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub weighted_energy_estimated: Option<WattHours>,
-    /// The same under the least favorable demand line, or under one that was replaced after the
-    /// close; null unless that is less.
+    /// The same with the least favorable of the utility bill's missing lines, or with lines that
+    /// were replaced after the close; null unless that is less.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub weighted_energy_min: Option<WattHours>,
     /// The utility's price over the days of an unusually long reading period; null unless that is
@@ -195,7 +216,7 @@ pub struct Overcharge {
     pub answer: OverchargeAnswer,
     /// The sum of the tenants' excesses; null if the answer is that it cannot tell.
     pub excess: Option<Money>,
-    /// The higher sum that the missing demand line could show; null unless there is one.
+    /// The higher sum that the utility bill's missing lines could show; null unless there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub possible_excess: Option<Money>,
     /// The sum of what the weighting excused.
@@ -204,10 +225,20 @@ pub struct Overcharge {
     pub utility_price: Option<Price>,
     /// The lowest average price of the utility bills that were replaced after the close.
     pub replaced_price: Option<Price>,
-    /// Whether the utility bill's demand line was replaced after the close.
+    /// Whether the utility bill's lines allowed less before they were changed after the approval.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_replaced_line: bool,
-    /// The bills' energy against the utility's; null if the month's own checks compare them.
+    /// The utility's band prices that the weighting used; null if it assumes those of the leases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub band_prices: Option<[Option<Price>; BANDS]>,
+    /// The utility's charge for demand or capacity that it used; null if none is recorded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub basic_charge: Option<BasicCharge>,
+    /// The share of the billed energy that the grid connection confirms, in basis points. An older
+    /// node has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub confirmed_bp: Option<u32>,
+    /// The balance behind that share; null if the import or the energy of a meter is unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub energy_comparison: Option<EnergyComparison>,
     /// The part that rests on solar energy; null if there is none, or if it is unknown.
@@ -228,16 +259,13 @@ impl TenantExcess {
         paid: i128,
         weighted: Option<WeightedEnergy>,
     ) -> Self {
-        let if_less = |of: fn(WeightedEnergy) -> i128| {
-            let less = weighted.filter(|it| of(*it) < it.highest);
-            less.map(|it| WattHours(narrow(of(it))))
-        };
+        let less = weighted.filter(|it| it.lowest < it.highest);
         TenantExcess {
             participant,
             energy: WattHours(narrow(energy)),
             weighted_energy: weighted.map(|it| WattHours(narrow(it.highest))),
-            weighted_energy_estimated: if_less(|it| it.estimated),
-            weighted_energy_min: if_less(|it| it.lowest),
+            weighted_energy_estimated: None,
+            weighted_energy_min: less.map(|it| WattHours(narrow(it.lowest))),
             long_period_price: None,
             paid: Money(narrow(paid)),
             allowed: None,
@@ -246,10 +274,21 @@ impl TenantExcess {
         }
     }
 
-    /// The same tenant with another weighted energy, if there is one.
-    fn weighted_as(&self, energy: Option<WattHours>) -> TenantExcess {
+    /// The same tenant with its lowest weighted energy.
+    fn at_worst(&self) -> TenantExcess {
         TenantExcess {
-            weighted_energy: energy.or(self.weighted_energy),
+            weighted_energy: self.weighted_energy_min.or(self.weighted_energy),
+            ..*self
+        }
+    }
+
+    /// The same tenant with only a share of its energy.
+    fn confirmed(&self, share_bp: u32) -> TenantExcess {
+        let part =
+            |it: WattHours| WattHours(narrow(i128::from(it.0) * i128::from(share_bp) / 10_000));
+        TenantExcess {
+            energy: part(self.energy),
+            weighted_energy: self.weighted_energy.map(part),
             ..*self
         }
     }
@@ -295,6 +334,9 @@ impl Overcharge {
             utility_price,
             replaced_price,
             has_replaced_line,
+            band_prices: None,
+            basic_charge: None,
+            confirmed_bp: None,
             energy_comparison: None,
             solar: None,
             obstacles,
@@ -307,14 +349,16 @@ impl Overcharge {
 
     /// Calculates the month again under another limit. No tenant offsets another.
     pub fn apply(&mut self, limit: ResaleLimit) {
-        use OverchargeObstacle::{DemandLine, LoadCurve, ReplacedUtilityBill};
-        self.obstacles
-            .retain(|it| !matches!(it, DemandLine | LoadCurve | ReplacedUtilityBill));
+        use OverchargeObstacle::{BilledEnergy, DemandLine, LoadCurve, ReplacedUtilityBill};
+        self.obstacles.retain(|it| match it {
+            DemandLine | LoadCurve | ReplacedUtilityBill => false,
+            BilledEnergy => self.confirmed_bp.is_none(),
+            _ => true,
+        });
 
         let plain = ResaleLimit::new(limit.markup_bp, false);
         let mut excess = 0;
         let mut excused = 0;
-        let mut at_estimated_peak = 0;
         let mut at_worst = 0;
         for (tenant, price) in self
             .tenants
@@ -340,9 +384,7 @@ impl Overcharge {
             {
                 self.obstacles.push(ReplacedUtilityBill);
             }
-            let [estimated, worst] = [tenant.weighted_energy_estimated, tenant.weighted_energy_min]
-                .map(|it| tenant.weighted_as(it).allowed_and_excess(price, limit).1);
-            at_estimated_peak += i128::from(estimated.0);
+            let (_, worst) = tenant.at_worst().allowed_and_excess(price, limit);
             at_worst += i128::from(worst.0);
             if worst > own {
                 self.obstacles.push(if self.has_replaced_line {
@@ -350,6 +392,12 @@ impl Overcharge {
                 } else {
                     DemandLine
                 });
+            }
+
+            let confirmed = self.confirmed_bp.map(|it| tenant.at_worst().confirmed(it));
+            let has_excess = |it: TenantExcess| it.allowed_and_excess(price, limit).1 > Money::ZERO;
+            if worst == Money::ZERO && confirmed.is_some_and(has_excess) {
+                self.obstacles.push(BilledEnergy);
             }
         }
 
@@ -362,12 +410,8 @@ impl Overcharge {
             (_, false) => OverchargeAnswer::CannotTell,
         };
         self.excess = (self.answer != OverchargeAnswer::CannotTell).then(|| Money(narrow(excess)));
-        let possible = [at_estimated_peak, at_worst]
-            .into_iter()
-            .find(|it| *it > excess);
-        self.possible_excess = possible
-            .filter(|_| !self.has_replaced_line)
-            .map(|it| Money(narrow(it)));
+        let is_possible = at_worst > excess && !self.has_replaced_line;
+        self.possible_excess = is_possible.then(|| Money(narrow(at_worst)));
         (self.limit, self.excused) = (limit, Money(narrow(excused)));
 
         let allowed = self.tenants.iter().filter_map(|it| it.allowed);
@@ -385,10 +429,10 @@ impl Overcharge {
         self.apply(self.limit);
     }
 
-    /// The most that a tenant may pay whatever the demand line turns out to be. `None` if the month
-    /// has no figure.
+    /// The most that a tenant may pay whatever the utility bill's missing lines turn out to be.
+    /// `None` if the month has no figure.
     pub fn lowest_allowed(&self, tenant: &TenantExcess) -> Option<Money> {
-        let least = tenant.weighted_as(tenant.weighted_energy_min);
+        let least = tenant.at_worst();
         Some(least.allowed_and_excess(self.utility_price?, self.limit).0)
     }
 

@@ -24,20 +24,31 @@ impl ClosedMonth<'_> {
         exported.0 > 0 || self.solar_inputs().is_some_and(|it| it.has_export_meter)
     }
 
-    /// The main meter's export and the utility's, as far as they state one. The utility often
-    /// settles exports on another document, so a bill without any says nothing by itself.
-    pub(super) fn stated_exports(&self) -> impl Iterator<Item = GridExport> {
-        let main = self
-            .main_meter()
-            .map(|(source, (_, energy))| GridExport { source, energy });
-        let billed = self.close.utility_bill.as_ref().map(|it| GridExport {
-            source: GridSource::UtilityBill,
-            energy: it.exported,
-        });
+    /// The main meter's export, if it counts any.
+    pub(super) fn metered_export(&self) -> Option<GridExport> {
+        let (source, (_, energy)) = self.main_meter()?;
+        self.is_metered(energy)
+            .then_some(GridExport { source, energy })
+    }
 
-        let main = main.filter(|it| self.is_metered(it.energy));
-        let billed = billed.filter(|it| it.energy.0 > 0 || self.states_no_export());
-        main.into_iter().chain(billed)
+    /// The utility often settles exports on another document, so a bill without any says nothing
+    /// by itself.
+    pub(super) fn billed_export(&self) -> Option<GridExport> {
+        let energy = self.close.utility_bill.as_ref()?.exported;
+        let source = GridSource::UtilityBill;
+        (energy.0 > 0 || self.states_no_export()).then_some(GridExport { source, energy })
+    }
+
+    /// Whether the main export register did not advance, although the utility's did.
+    pub(super) fn has_stuck_export(&self) -> bool {
+        let both = self.metered_export().zip(self.billed_export());
+        both.is_some_and(|(main, billed)| main.energy.0 == 0 && billed.energy.0 > 0)
+    }
+
+    /// The main meter's export and the utility's, as far as they state one.
+    pub(super) fn stated_exports(&self) -> impl Iterator<Item = GridExport> {
+        let main = self.metered_export().filter(|_| !self.has_stuck_export());
+        main.into_iter().chain(self.billed_export())
     }
 
     /// Whether the office states that the utility's meter counted no export.
@@ -47,13 +58,16 @@ impl ClosedMonth<'_> {
             && self.utility_lines().is_some_and(|it| it.has_no_export)
     }
 
-    /// The export that the points' curves show, whenever their estimated energy was used.
-    pub(super) fn proven_export(&self) -> Option<i128> {
-        let estimated: i128 = self
-            .estimated_rows()
-            .map(|it| i128::from(it.energy.0))
-            .sum();
-        Some((self.export_of_points()? - estimated).max(0))
+    /// The export that the points' curves show whenever their estimated energy was used, if only
+    /// the office's statement says that there was none.
+    pub(super) fn denied_export(&self) -> i128 {
+        if !self.states_no_export() || self.metered_export().is_some() {
+            return 0;
+        }
+
+        let estimated = self.estimated_rows().map(|it| i128::from(it.energy.0));
+        let shown = self.export_of_points();
+        shown.map_or(0, |it| (it - estimated.sum::<i128>()).max(0))
     }
 
     /// The bills' meters that have estimated intervals.
@@ -110,14 +124,9 @@ impl ClosedMonth<'_> {
         Some(credited.max(unregistered))
     }
 
-    /// The energy by which the utility's export may differ from that of the main meter's period.
-    pub(super) fn export_mismatch(&self, source: Option<GridSource>, exported: WattHours) -> i128 {
-        let (shift, length) = self.main_shift();
-        if source == Some(GridSource::UtilityBill) {
-            i128::from(exported.0) * shift / length
-        } else {
-            0
-        }
+    /// The same after true-ups and notes.
+    pub(super) fn unmeasured_export(&self) -> Option<i128> {
+        Some((self.possible_export()? + self.restated_sum(|it| it.exported)).max(0))
     }
 
     /// The net import by the main meter and by the utility bill. Each is `None` if the export of
@@ -131,8 +140,10 @@ impl ClosedMonth<'_> {
         let is_unchecked = self.export_of_points().is_none()
             && !self.estimated_rows().any(|it| it.kind.is_credit());
 
-        let metered = main.map(|(_, it)| it).filter(|it| self.is_metered(*it));
+        // Bills that were issued with a register that did not advance keep their losses.
         let billed = bill.map(|(_, it)| it).filter(|it| it.0 > 0);
+        let metered = main.map(|(_, it)| it).filter(|it| self.is_metered(*it));
+        let metered = metered.map(|it| billed.filter(|_| it.0 == 0 && self.is_draft).unwrap_or(it));
         let approved = self.all.books.utility.approved(self.month);
         let is_stated = approved.is_some_and(|it| it.has_no_export)
             && metered.or(billed).is_none_or(|it| it.0 == 0);

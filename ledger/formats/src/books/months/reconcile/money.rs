@@ -3,7 +3,7 @@
 use super::super::supplement::BillDetails;
 use super::ClosedMonth;
 use super::energy::supply;
-use super::weighting::DEMAND_PRICE_MAX;
+use super::weighting::{DEMAND_PRICE_MAX, PEAK_TO_MEAN_MAX};
 use crate::books::{
     Check, CheckCode, CheckPart, EnergyBalance, GridPurchases, LIMITS, MissingInput, MoneyBalance,
     ResalePrices, SolarAccount, TariffInForce, average_price, narrow,
@@ -14,6 +14,9 @@ use wattle_market::units::{Money, Price};
 
 /// A load profile can put this percentage of the energy into the wrong time-of-use band.
 const MISTIMED_PERCENT: i128 = 20;
+
+/// Exports below this share of the import move the average price by less than the tolerance.
+pub(super) const NEGLIGIBLE_EXPORTS_PERCENT: i128 = 2;
 
 /// What solar energy adds to the margin without being a markup, in nano-yuan.
 #[derive(Default)]
@@ -29,7 +32,7 @@ struct SolarGain {
 }
 
 impl ClosedMonth<'_> {
-    pub(super) fn money(&self) -> MoneyBalance {
+    pub(super) fn money(&self, energy: &EnergyBalance) -> MoneyBalance {
         let bills = self.sum(|it| it.billed.unwrap_or(0));
         let notes = self.sum(|it| it.noted);
         let own = self
@@ -56,7 +59,22 @@ impl ClosedMonth<'_> {
             cap_refunds: money(self.sum(|it| it.refunded)),
             owed_by_tenants: Some(money(totals.clone().map(|it| it.max(0)).sum())),
             owed_to_sellers: Some(money(totals.map(|it| -it.min(0)).sum())),
+            lacks_export_payment: self.lacks_export_payment(energy),
         }
+    }
+
+    /// Whether the utility may have paid for exports that its bill does not have.
+    fn lacks_export_payment(&self, energy: &EnergyBalance) -> bool {
+        let Some(bill) = &self.close.utility_bill else {
+            return false;
+        };
+
+        let exported = energy.exported.map(|it| i128::from(it.0));
+        let exported = exported.or_else(|| self.unmeasured_export());
+        let negligible = i128::from(bill.imported.0) * NEGLIGIBLE_EXPORTS_PERCENT / 100;
+        bill.exported.0 == 0
+            && self.export_credit() == Money::ZERO
+            && exported.is_none_or(|it| it > negligible)
     }
 
     pub(super) fn export_credit(&self) -> Money {
@@ -243,6 +261,10 @@ impl ClosedMonth<'_> {
         let below = [self.battery_loss().unwrap_or(0), gain.below, timing].map(share);
         let lowest = LIMITS.margin_bp.start() - below.iter().sum::<i128>();
         let highest = LIMITS.margin_bp.end() + share(gain.above) + share(timing);
+        // A payment for exports could only raise the margin.
+        if money.lacks_export_payment && share(markup) <= highest {
+            return Check::missing_input(CheckCode::Margin, MissingInput::ExportCredit);
+        }
         Check::compare(CheckCode::Margin, share(markup), lowest..=highest)
     }
 
@@ -258,14 +280,20 @@ impl ClosedMonth<'_> {
             .sum()
     }
 
-    /// The utility's average price without the demand charge, which weighs more on each kWh the
-    /// less a park imports. That charge counts only as far as the tenants' peaks make it possible.
+    /// The utility's average price without the charge for demand or capacity, which weighs more on
+    /// each kWh the less a park imports. That charge counts only as far as the tenants' peaks make
+    /// it possible.
     fn energy_price(&self) -> Option<i128> {
-        let line = self.all.books.demand_line(self.month)?;
+        let charge = self.utility_inputs().basic?;
         let imported = i128::from(self.close.utility_bill.as_ref()?.imported.0);
-        let watts = i128::from(line.watts).min(self.sum_of_peaks());
-        let demand = watts * i128::from(line.price.0).min(DEMAND_PRICE_MAX);
-        average_price(self.utility_charges()? - demand, imported)
+        let reserve = if charge.is_capacity {
+            PEAK_TO_MEAN_MAX
+        } else {
+            1
+        };
+        let watts = i128::from(charge.watts).min(reserve * self.sum_of_peaks());
+        let amount = watts * i128::from(charge.price.0).min(DEMAND_PRICE_MAX);
+        average_price(self.utility_charges()? - amount, imported)
     }
 
     fn price_checks(&self, energy: &EnergyBalance) -> Vec<Check> {

@@ -2,20 +2,19 @@
 
 use super::super::account::AccountMonth;
 use super::ClosedMonth;
-use super::energy::{highest_losses_bp, supply};
+use super::balance::Judgment;
+use super::money::NEGLIGIBLE_EXPORTS_PERCENT;
 use super::weighting::Weighting;
 use crate::books::ChangeSigner;
 use crate::books::reconciliation::overcharge::WeightedEnergy;
 use crate::books::{
-    Check, EnergyBalance, LIMITS, ListedChange, Overcharge, OverchargeObstacle, SolarAccount,
-    SolarResale, TenantExcess, UncountedCharges, average_price, narrow,
+    Check, ListedChange, Overcharge, OverchargeObstacle, SolarAccount, SolarResale, TenantExcess,
+    UncountedCharges, average_price, narrow,
 };
 use crate::registration::ParticipantId;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, Price};
 
-/// Exports below this share of the import move the average price by less than the tolerance.
-const NEGLIGIBLE_EXPORTS_PERCENT: i128 = 2;
 /// The highest plausible price of exports, unless the park passes on a higher one.
 const EXPORT_PRICE_MAX: Price = Price(600_000);
 
@@ -23,7 +22,7 @@ impl ClosedMonth<'_> {
     pub(super) fn overcharge(
         &self,
         checks: &[Check],
-        energy: &EnergyBalance,
+        judged: &Judgment,
         solar: Option<&SolarAccount>,
     ) -> Overcharge {
         let is_tenant = |(id, it): &&(ParticipantId, &AccountMonth)| {
@@ -43,11 +42,10 @@ impl ClosedMonth<'_> {
             )),
         };
 
-        let books = self.all.books;
-        let month = self.month;
-        let replaced_line = books.history.replaced_lines.get(&month);
-        let weighting = self.weighting(books.demand_line(month));
-        let earlier = replaced_line.and_then(|it| self.weighting(Some(it)));
+        let inputs = self.utility_inputs();
+        let weighting = self.weighting(inputs);
+        let earlier = self.replaced_utility_inputs();
+        let earlier = earlier.and_then(|it| self.weighting(it));
 
         let mut obstacles = self.missing_inputs();
         let price = |it: i128| Price(narrow(it));
@@ -57,8 +55,11 @@ impl ClosedMonth<'_> {
             .map(price);
 
         let mut excesses = Vec::new();
+        let mut has_replaced_line = false;
         for (id, account) in tenants {
-            let mut own = self.tenant(*id, account, [weighting.as_ref(), earlier.as_ref()]);
+            let (mut own, was_lower) =
+                self.tenant(*id, account, [weighting.as_ref(), earlier.as_ref()]);
+            has_replaced_line |= was_lower;
             match self.long_period_price(account) {
                 Ok(lower) => own.long_period_price = lower.map(price),
                 Err(obstacle) => obstacles.push(obstacle),
@@ -94,19 +95,18 @@ impl ClosedMonth<'_> {
                 .then_some(OverchargeObstacle::WholeMonth),
         );
 
-        let (comparison, obstacle) = self.compare_billed_energy(checks).unzip();
-        obstacles.extend(obstacle.flatten());
-        obstacles.extend(self.solar_obstacles(checks, energy));
-
         let mut overcharge = Overcharge::new(
             utility_price,
             replaced.min().map(price),
             excesses,
             uncounted,
             obstacles,
-            replaced_line.is_some(),
+            has_replaced_line,
         );
-        overcharge.energy_comparison = comparison;
+        overcharge.energy_comparison = judged.balance.as_ref().map(|it| it.comparison());
+        overcharge.confirmed_bp = Some(judged.confirmed_bp());
+        overcharge.band_prices = self.band_prices(inputs).map(|it| it.prices);
+        overcharge.basic_charge = inputs.basic;
         overcharge.solar = solar.and_then(|it| self.solar_resale(it));
         overcharge.apply(overcharge.limit);
         overcharge
@@ -117,29 +117,6 @@ impl ClosedMonth<'_> {
         !account.meters.iter().any(|it| self.has_total(id, it))
             && !self.all.restated(id, self.month).has_true_ups
             && self.has_unread_meter()
-    }
-
-    /// Energy that nothing confirms lowers the park's net use, and so can make room for kWh that
-    /// no tenant used.
-    fn solar_obstacles(&self, checks: &[Check], energy: &EnergyBalance) -> Vec<OverchargeObstacle> {
-        let mut obstacles = Vec::new();
-        let imported = energy.imported.map(|it| i128::from(it.0));
-        if let Some(imported) = imported.filter(|_| energy.exported.is_none())
-            && self
-                .possible_export()
-                .is_none_or(|it| it * 100 > imported * NEGLIGIBLE_EXPORTS_PERCENT)
-        {
-            obstacles.push(OverchargeObstacle::UnknownExport);
-        }
-        if self.has_unknown_output() {
-            obstacles.push(OverchargeObstacle::UnreadMeter);
-        }
-
-        let doubtful_bp = self.doubtful_generation(checks) * 10_000 / supply(energy).max(1);
-        if doubtful_bp > 0 && highest_losses_bp(energy) - doubtful_bp < *LIMITS.losses_bp.start() {
-            obstacles.push(OverchargeObstacle::ImpossibleOutput);
-        }
-        obstacles
     }
 
     fn solar_resale(&self, solar: &SolarAccount) -> Option<SolarResale> {
@@ -170,13 +147,14 @@ impl ClosedMonth<'_> {
         all.into_iter().filter(|it| it.0).map(|it| it.1).collect()
     }
 
-    /// True-ups count in the month of use, and not in the month of their bill.
+    /// True-ups count in the month of use, and not in the month of their bill. Also returns whether
+    /// the `earlier` lines of the utility bill allowed the tenant less.
     fn tenant(
         &self,
         id: ParticipantId,
         account: &AccountMonth,
         [weighting, earlier]: [Option<&Weighting<'_>>; 2],
-    ) -> TenantExcess {
+    ) -> (TenantExcess, bool) {
         let grid = account.grid.with_fees();
         let (later_energy, later_cost) = self.all.restated(id, self.month).true_up_purchases;
         let energy = grid.energy - account.carried.0 + later_energy;
@@ -188,13 +166,18 @@ impl ClosedMonth<'_> {
             .or(average_price(later_cost, later_energy))
             .unwrap_or(0);
 
-        let weighted = weighting.map(|it| it.energies(account, energy, price));
-        let earlier = earlier.map(|it| it.energies(account, energy, price).highest);
-        let weighted = weighted.map(|it| WeightedEnergy {
-            lowest: earlier.unwrap_or(it.lowest),
-            ..it
+        let [weighted, earlier] =
+            [weighting, earlier].map(|it| Some(it?.energies(id, account, energy, price)));
+        let lower = weighted.zip(earlier);
+        let lower = lower.filter(|(now, earlier)| earlier.highest < now.lowest);
+        let lower = lower.map(|(now, earlier)| WeightedEnergy {
+            lowest: earlier.highest,
+            ..now
         });
-        TenantExcess::new(id, energy, paid + account.unearned_late_fees, weighted)
+
+        let paid = paid + account.unearned_late_fees;
+        let own = TenantExcess::new(id, energy, paid, lower.or(weighted));
+        (own, lower.is_some())
     }
 
     pub(super) fn listed_changes(&self) -> Vec<ListedChange> {

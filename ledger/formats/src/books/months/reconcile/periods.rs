@@ -3,22 +3,15 @@
 
 use super::super::account::BilledPeriod;
 use super::ClosedMonth;
-use crate::billing::UtilityBill;
 use crate::books::{
     Check, CheckCode, CheckOutcome, EnergyBalance, GridSource, HandReadMeters, LIMITS,
     ReadingPeriod,
 };
-use crate::registration::MeterId;
+use crate::registration::{MeterId, ParticipantId};
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::RangeInclusive;
 use wattle_market::interval::{DeliveryInterval, IntervalRange};
-use wattle_market::units::WattHours;
 
 pub(super) const DAY: i128 = DeliveryInterval::PER_DAY as i128;
-
-/// The days that only one of two periods has usually differ from the others by up to this
-/// percentage. During a holiday, they differ by up to all of their energy.
-pub(super) const UNSHARED_DAYS_PERCENT: i128 = 33;
 
 /// The readings of one round are taken within this many intervals.
 pub(super) const ROUND_SPREAD: i128 = 4 * DAY;
@@ -41,7 +34,7 @@ pub(super) struct Overhang {
     /// the bills lack.
     pub(super) net_use: i128,
     /// All energy of those days, without signs.
-    pub(super) unshared: i128,
+    unshared: i128,
     /// The daily energy of all hand-read meters, without signs.
     daily: i128,
 }
@@ -90,7 +83,7 @@ impl ClosedMonth<'_> {
         }
     }
 
-    fn hand_read_meters(&self) -> Option<&HandReadMeters> {
+    pub(super) fn hand_read_meters(&self) -> Option<&HandReadMeters> {
         self.all.inputs.restored.meters.get(&self.month)
     }
 
@@ -183,17 +176,43 @@ impl ClosedMonth<'_> {
     /// The bills' meters, with what each adds to the park's net use. A sub-meter adds nothing,
     /// because it is deducted from its parent.
     pub(super) fn rows(&self) -> Vec<(&BilledPeriod, i128)> {
-        let accounts = || self.accounts.iter().map(|it| it.1);
-        let deducted = accounts()
-            .flat_map(|it| &it.meters)
-            .filter(|it| it.is_deducted);
-        let sub_meters = BTreeSet::from_iter(deducted.map(|it| it.meter));
+        let rows = self.owned_rows().into_iter();
+        rows.map(|(_, row, energy)| (row, energy)).collect()
+    }
 
-        let signed = accounts().flat_map(|it| it.meters.iter().zip(it.signed_meters()));
-        signed
-            .filter(|(row, _)| !sub_meters.contains(&row.meter))
-            .map(|(row, (_, energy))| (row, energy))
+    /// The same, each with the participant whose bill has it.
+    pub(super) fn owned_rows(&self) -> Vec<(ParticipantId, &BilledPeriod, i128)> {
+        let sub_meters = self.sub_meters();
+        let rows = self.signed_rows();
+        rows.filter(|(_, row, _)| !sub_meters.contains(&row.meter))
             .collect()
+    }
+
+    /// What each sub-meter counted while it was not deducted, such as after its parent moved out.
+    pub(super) fn undeducted(&self) -> impl Iterator<Item = (IntervalRange, i128)> {
+        let sub_meters = self.sub_meters();
+        let mut all = BTreeMap::new();
+        for (_, row, energy) in self.signed_rows() {
+            if sub_meters.contains(&row.meter) {
+                let (period, sum) = all.entry(row.meter).or_insert((row.period, 0));
+                (*period, *sum) = (period.span(row.period), *sum + energy);
+            }
+        }
+        all.into_values()
+    }
+
+    fn sub_meters(&self) -> BTreeSet<MeterId> {
+        let rows = self.accounts.iter().flat_map(|it| &it.1.meters);
+        rows.filter(|it| it.is_deducted)
+            .map(|it| it.meter)
+            .collect()
+    }
+
+    fn signed_rows(&self) -> impl Iterator<Item = (ParticipantId, &BilledPeriod, i128)> {
+        self.accounts.iter().flat_map(|(id, account)| {
+            let rows = account.meters.iter().zip(account.signed_meters());
+            rows.map(|(row, (_, energy))| (*id, row, energy))
+        })
     }
 
     /// How the bills extend before the start of a period, and after its end.
@@ -251,24 +270,11 @@ impl ClosedMonth<'_> {
         (unshared.into(), month.length().max(1))
     }
 
-    /// The import on a utility bill that agrees with the main meter's.
-    pub(super) fn usual_import(
-        &self,
-        metered: WattHours,
-        bill: &UtilityBill,
-    ) -> RangeInclusive<i128> {
-        let month = self.close.sums.period;
-        let period = self
-            .reading_period()
-            .filter(|_| self.close.sums.main_meter.is_some());
-        let period = period.unwrap_or_default();
-        let (unshared, length) = self.main_shift();
-        let percent = LIMITS.utility_energy_percent + UNSHARED_DAYS_PERCENT * unshared / length;
-
-        // The opening register was read either on the reading day or when the month began.
-        let [low, high] = [period, ReadingPeriod { lead: 0, ..period }]
-            .map(|it| LIMITS.tolerance_range(it.prorated(metered, month), bill, percent));
-        *low.start()..=*high.end()
+    /// The days that the main meter's totals cover. Prorated ones are those of the month.
+    pub(super) fn main_period(&self) -> IntervalRange {
+        let read = self.close.sums.main_meter.and(self.reading_period());
+        let read = read.and_then(|it| it.main);
+        read.map_or(self.period(), |it| self.with_lead(it.into()))
     }
 
     pub(super) fn unequal_periods(&self) -> UnequalPeriods {
@@ -290,11 +296,12 @@ impl ClosedMonth<'_> {
         }
     }
 
+    /// Returns whether the bills and the grid connection cover the same days, to within a round.
     pub(super) fn skip_checks_of_unequal_periods(
         &self,
         energy: &EnergyBalance,
         checks: &mut [Check],
-    ) {
+    ) -> bool {
         let unequal = self.unequal_periods();
         let is_main_read = energy.source == Some(GridSource::MainMeter);
         let is_moved = self.reading_period().is_none() && unequal.bills_and_utility;
@@ -302,11 +309,12 @@ impl ClosedMonth<'_> {
             .overhangs(self.grid_period())
             .iter()
             .all(|it| it.is_within(ROUND_SPREAD));
+        let has_unequal_losses = unequal.bills_and_main || is_moved && !is_main_read;
 
         for check in checks {
             let is_unequal = match check.code {
                 CheckCode::UtilityEnergy => unequal.main_and_utility,
-                CheckCode::Losses => unequal.bills_and_main || is_moved && !is_main_read,
+                CheckCode::Losses => has_unequal_losses,
                 CheckCode::Exports => {
                     unequal.bills_and_main
                         || unequal.bills_and_utility && !(is_main_read && (is_moved || is_aligned))
@@ -318,5 +326,6 @@ impl ClosedMonth<'_> {
                 check.outcome = CheckOutcome::NotChecked;
             }
         }
+        !has_unequal_losses && (is_aligned || self.reading_period().is_none())
     }
 }

@@ -55,7 +55,7 @@ impl<'a> Plant<'a> {
 
 impl ClosedMonth<'_> {
     /// Whether a hand-read meter was billed at zero for want of a reading.
-    fn is_unread_zero(&self, participant: ParticipantId, row: &BilledPeriod) -> bool {
+    pub(super) fn is_unread_zero(&self, participant: ParticipantId, row: &BilledPeriod) -> bool {
         row.energy.0 == 0
             && row.period.length() > ROUND_SPREAD
             && self.is_hand_read(row.meter)
@@ -303,7 +303,8 @@ impl ClosedMonth<'_> {
     }
 
     /// The generation that lowers the park's net use, and whose plant reports impossible output.
-    pub(super) fn doubtful_generation(&self, checks: &[Check]) -> i128 {
+    pub(super) fn impossible_generation(&self) -> i128 {
+        let checks = self.plant_checks();
         let is_doubtful = |plant: &Plant<'_>| {
             let is_behind_meter = plant.metered(MeterKind::Import).is_some();
             let mut failures = checks.iter().filter(|it| it.impossible_output.is_some());

@@ -99,12 +99,7 @@ impl ClosedMonth<'_> {
     }
 
     /// The stated transformer losses, as far as the billed import exceeds the main meter's.
-    pub(super) fn added_losses(
-        &self,
-        lines: &UtilityLines,
-        metered: WattHours,
-        billed: WattHours,
-    ) -> i128 {
+    fn added_losses(&self, lines: &UtilityLines, metered: WattHours, billed: WattHours) -> i128 {
         let period = self.reading_period().unwrap_or_default();
         let metered = period.prorated(metered, self.close.sums.period);
         let excess = i128::from(billed.0) - i128::from(metered.0);

@@ -400,6 +400,8 @@ impl ClosedMonth<'_> {
             (due.saturating_add(traded) / 100 * UNDERPAID_PERCENT).max(Money::YUAN.0.into());
         if lacking > tolerance {
             Some(lacking)
+        } else if due == 0 {
+            Some(0)
         } else {
             paid.and(Some(0))
         }

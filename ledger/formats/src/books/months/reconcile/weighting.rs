@@ -3,9 +3,11 @@
 
 use super::super::account::AccountMonth;
 use super::ClosedMonth;
+use super::estimate::Estimate;
+use super::utility_inputs::{BandPrices, UtilityInputs};
 use crate::books::reconciliation::overcharge::WeightedEnergy;
 use crate::books::{LeasePrices, PricedImport, average_price};
-use crate::record::DemandLine;
+use crate::registration::ParticipantId;
 use std::collections::BTreeMap;
 use wattle_market::interval::IntervalRange;
 
@@ -16,30 +18,46 @@ pub(super) const DEMAND_PRICE_MAX: i128 = 52_000_000;
 /// 35.20 CNY.
 const DEMAND_PRICE_MIN: i128 = 30_000_000;
 /// A point without a demand register is assumed to peak at no more than this multiple of its mean.
-const PEAK_TO_MEAN_MAX: i128 = 4;
+pub(super) const PEAK_TO_MEAN_MAX: i128 = 4;
 /// The resolution of a point's share in its tenant's charges.
 const SHARE_SCALE: i128 = 1_000_000_000;
 
-/// The park's monthly figures that are needed to weight any tenant's energy.
+/// The park's monthly figures that are needed to weight any tenant's energy. Amounts are nano-yuan,
+/// and energy is in watt-hours.
 pub(super) struct Weighting<'a> {
+    month: ClosedMonth<'a>,
     import: &'a PricedImport,
-    /// The energy that the utility billed beyond the curve.
-    unmetered: i128,
-    /// The lowest, the estimated and the highest value of the park's peak, in watts.
-    peaks: [i128; 3],
-    /// The highest demand price that counts, prorated like those of the leases.
-    price_max: i128,
-    demand_charge: Option<UtilityDemand>,
-    /// The demand charge that would be least favorable to the landlord, if none is recorded.
-    lowest_demand_charge: Option<UtilityDemand>,
+    band_prices: Option<BandPrices<'a>>,
+    /// The utility's import.
+    billed: i128,
+    /// Its charges.
+    charges: i128,
+    /// The part of the import whose hours are only estimated.
+    untimed: i128,
+    /// The bill's own charge for demand or capacity, or the extremes of a missing one.
+    basic_charges: Vec<PossibleCharge>,
+    /// The part of a capacity charge that only fees can have passed on, and the sum of the fees.
+    fees: (i128, i128),
 }
 
-/// The utility bill, split into its demand charge and the remainder.
-struct UtilityDemand {
-    price: i128,
-    /// The charges without that line.
-    rest: i128,
-    average_price: i128,
+/// What the utility may have charged for demand or capacity.
+#[derive(Clone, Copy)]
+struct PossibleCharge {
+    /// The park's peak, in watts.
+    peak_w: i128,
+    amount: i128,
+    is_stated: bool,
+}
+
+/// The part of a tenant's charges that belongs to one of its points.
+struct PointCharges<'a> {
+    lease: &'a LeasePrices,
+    /// The value of its energy, at the utility's prices or else at the lease's.
+    own: i128,
+    /// The value of the billed import at the same prices.
+    whole: Estimate,
+    /// Its charges for demand or capacity.
+    basic: i128,
 }
 
 /// `value × part ÷ whole`. It saturates, because the entries may be forged.
@@ -47,51 +65,85 @@ fn saturating_mul_div(value: i128, part: i128, whole: i128) -> i128 {
     value.saturating_mul(part) / whole.max(1)
 }
 
-impl ClosedMonth<'_> {
-    /// `None` without the park's load curve.
-    pub(super) fn weighting(&self, line: Option<&DemandLine>) -> Option<Weighting<'_>> {
+impl<'a> ClosedMonth<'a> {
+    /// `None` without the park's load curve, or without the utility's price.
+    pub(super) fn weighting(&self, inputs: UtilityInputs<'_>) -> Option<Weighting<'a>> {
         let import = self.inputs?.import.as_ref()?;
-        let billed = self
-            .close
-            .utility_bill
-            .as_ref()
-            .map_or(0, |it| i128::from(it.imported.0));
-        let unmetered = (billed - import.energy).max(0);
-        let intervals = import.intervals.max(1);
-        let prorated =
-            |price| saturating_mul_div(price, import.intervals, import.calendar_intervals);
+        let billed = i128::from(self.close.utility_bill.as_ref()?.imported.0);
+        let basic_charges = self.basic_charges(inputs, import, billed);
 
-        // No peak is below the average load.
-        let mean = 4 * billed / intervals;
-        let estimated = 4 * import.peak + 4 * unmetered / intervals;
-        let peaks = match line {
-            Some(line) => [i128::from(line.watts).max(mean); 3],
-            None if self.close.sums.has_estimates => [
-                mean.min(estimated),
-                estimated,
-                estimated.max(self.sum_of_peaks()),
-            ],
-            None => [estimated; 3],
-        };
-
-        let demand_charge = |price: i128| {
-            let price = prorated(price);
-            Some(UtilityDemand {
-                price: price.min(prorated(DEMAND_PRICE_MAX)),
-                rest: (self.utility_charges()? - price * peaks[2]).max(0),
-                average_price: self.utility_price().filter(|it| *it > 0)?,
-            })
-        };
-        let price = line.map(|it| i128::from(it.price.0));
+        let mut leases = import.leases.values();
+        let is_passed_on = leases.any(|it| it.demand_price > 0 || it.capacity_charge > 0);
+        let has_capacity = inputs.basic.is_some_and(|it| it.is_capacity) && !is_passed_on;
+        let capacity = basic_charges.first().filter(|_| has_capacity);
+        let fees = self.sum(|it| it.grid.fees.max(0));
 
         Some(Weighting {
+            month: *self,
             import,
-            unmetered,
-            peaks,
-            price_max: prorated(DEMAND_PRICE_MAX),
-            demand_charge: price.filter(|it| *it > 0).and_then(demand_charge),
-            lowest_demand_charge: demand_charge(DEMAND_PRICE_MIN).filter(|_| line.is_none()),
+            band_prices: self.band_prices(inputs),
+            billed,
+            charges: self.utility_charges()?,
+            untimed: self.untimed_import(import),
+            fees: (capacity.map_or(0, |it| it.amount.min(fees)), fees),
+            basic_charges,
         })
+    }
+
+    fn basic_charges(
+        &self,
+        inputs: UtilityInputs<'_>,
+        import: &PricedImport,
+        billed: i128,
+    ) -> Vec<PossibleCharge> {
+        // No peak is below the average load.
+        let intervals = import.intervals.max(1);
+        let mean = 4 * billed / intervals;
+        let estimated = 4 * import.peak + 4 * (billed - import.energy).max(0) / intervals;
+        let peaks = match inputs.basic.filter(|it| !it.is_capacity) {
+            Some(demand) => vec![i128::from(demand.watts).max(mean)],
+            None if self.close.sums.has_estimates => {
+                vec![mean.min(estimated), estimated.max(self.sum_of_peaks())]
+            }
+            None => vec![estimated],
+        };
+
+        let basic = inputs.basic.filter(|it| it.price.0 > 0);
+        let prices = match basic {
+            Some(it) => vec![i128::from(it.price.0).min(DEMAND_PRICE_MAX)],
+            None if inputs.explained.is_some() => vec![0],
+            None => vec![DEMAND_PRICE_MIN, DEMAND_PRICE_MAX],
+        };
+        let capacity = basic.filter(|it| it.is_capacity).map(|it| it.watts.into());
+
+        let mut all = Vec::new();
+        for peak_w in peaks {
+            all.extend(prices.iter().map(|price| {
+                let price = saturating_mul_div(*price, import.intervals, import.calendar_intervals);
+                PossibleCharge {
+                    peak_w,
+                    amount: price.saturating_mul(capacity.unwrap_or(peak_w)),
+                    is_stated: prices.len() == 1,
+                }
+            }));
+        }
+        all
+    }
+
+    /// Without band totals, a load profile gives the hours of single registers. It also decides
+    /// which of the purchases the sun covered.
+    fn untimed_import(&self, import: &PricedImport) -> i128 {
+        if import.line.is_some() {
+            return 0;
+        }
+
+        let bills = self
+            .accounts
+            .iter()
+            .filter_map(|it| self.bill_details(it.0));
+        let has_guessed_sun = self.close.sums.has_estimates && !self.plants().is_empty();
+        let covered = (self.sum(|it| it.purchased) - import.energy).max(0);
+        bills.map(|it| it.untimed).sum::<i128>() + covered * i128::from(has_guessed_sun)
     }
 
     /// The park's peak if all points peaked together, in watts. A hand-read point without a
@@ -116,116 +168,130 @@ impl Weighting<'_> {
     /// Weights a tenant's `energy`, which it bought at an average `price`.
     pub(super) fn energies(
         &self,
+        id: ParticipantId,
         account: &AccountMonth,
         energy: i128,
         price: i128,
     ) -> WeightedEnergy {
-        let at = |peak_w, utility: &Option<UtilityDemand>| {
-            self.energy(
-                account,
-                energy.saturating_mul(price),
-                peak_w,
-                utility.as_ref(),
-            )
-            .unwrap_or(energy)
+        let average = average_price(self.charges, self.billed).filter(|it| *it > 0);
+        let Some((points, average)) = self.points(id, account, energy, price).zip(average) else {
+            return WeightedEnergy {
+                highest: energy,
+                lowest: energy,
+            };
         };
-        let [highest, estimated, lowest] = self.peaks.map(|it| at(it, &self.demand_charge));
-        let at_lowest_price = self
-            .lowest_demand_charge
-            .is_some()
-            .then(|| at(self.peaks[2], &self.lowest_demand_charge));
 
-        WeightedEnergy {
-            highest,
-            estimated,
-            lowest: lowest.min(at_lowest_price.unwrap_or(lowest)),
-        }
+        let costs = |whole: fn(Estimate) -> i128, charges: i128| {
+            let points = &points;
+            self.basic_charges.iter().map(move |basic| {
+                let each = points
+                    .iter()
+                    .map(|it| it.cost(whole(it.whole), charges, *basic));
+                each.fold(0, i128::saturating_add)
+            })
+        };
+        let dear = |it: Estimate| it.value.saturating_add(it.margin_to_clear());
+        let cheap = |it: Estimate| (it.value - it.margin_to_fail()).max(it.value / 2);
+
+        let (covered, fees) = self.fees;
+        let fee = saturating_mul_div(account.grid.fees.max(0), covered, fees);
+        let with_fee = costs(cheap, self.charges - covered).map(|it| it.saturating_add(fee));
+        let highest = costs(cheap, self.charges).chain(with_fee).max();
+        let lowest = costs(dear, self.charges).min();
+        let [highest, lowest] = [highest, lowest].map(|it| it.map_or(energy, |it| it / average));
+        WeightedEnergy { highest, lowest }
     }
 
-    /// What the park's whole import would cost at a lease's energy prices.
+    /// What the billed import would cost at a lease's energy prices, with the energy beyond the
+    /// curve spread evenly.
     fn energy_cost(&self, lease: &LeasePrices) -> i128 {
-        lease.energy_cost.saturating_add(saturating_mul_div(
-            self.unmetered,
-            lease.price_sum,
-            self.import.intervals,
-        ))
+        let unmetered = (self.billed - self.import.energy).max(0);
+        let even = saturating_mul_div(unmetered, lease.price_sum, self.import.intervals);
+        let cost = lease.energy_cost.saturating_add(even);
+        saturating_mul_div(cost, self.billed, self.import.energy + unmetered)
     }
 
     /// A bill has one line for all of a tenant's points, so that is divided by their metered energy
     /// and their prices. `None` if no lease prices the park's import.
-    fn energy(
+    fn points(
         &self,
+        id: ParticipantId,
         account: &AccountMonth,
-        energy_charges: i128,
-        peak_w: i128,
-        utility: Option<&UtilityDemand>,
-    ) -> Option<i128> {
+        energy: i128,
+        price: i128,
+    ) -> Option<Vec<PointCharges<'_>>> {
         let mut used = BTreeMap::new();
         for (point, energy) in account.signed_meters() {
             *used.entry(point).or_insert(0) += energy;
         }
 
+        let by_price = &self.month.all.books.bill_inputs.energies;
+        let by_price = by_price.get(&(id, self.month.month));
+        let at_utility = self.band_prices.as_ref().zip(by_price);
+        let at_utility = at_utility.and_then(|(bands, energies)| {
+            let own = bands.of_bill(energies, &Vec::from_iter(used.keys().copied()))?;
+            Some((own, Estimate::exact(bands.mean.saturating_mul(self.billed))))
+        });
+
+        let prices = self.month.bill_details(id).map(|it| &it.prices);
+        let spread =
+            prices.and_then(|it| Some(i128::from(it.last()?.0) - i128::from(it.first()?.0)));
+        let uncertain = self.untimed.saturating_mul(spread.unwrap_or(0)) / 2;
+
         let mut points = Vec::new();
         for (point, used) in used {
             let lease = self.import.leases.get(&point)?;
-            let used = used.max(1);
-            let price =
-                average_price(self.energy_cost(lease), self.import.energy + self.unmetered)?;
-            let pays_demand = lease.demand_price > 0 || lease.capacity_charge > 0;
-            points.push((
+            let value = Some(self.energy_cost(lease)).filter(|it| *it > 0)?;
+            let pays_basic = lease.demand_price > 0 || lease.capacity_charge > 0;
+            points.push(PointCharges {
                 lease,
-                [
-                    used.saturating_mul(price.max(1)),
-                    used * i128::from(pays_demand),
-                ],
-            ));
-        }
-
-        let charges = [energy_charges, account.demand];
-        let totals = [0, 1].map(|part| {
-            points
-                .iter()
-                .fold(0_i128, |sum, it| sum.saturating_add(it.1[part]))
-        });
-
-        points.iter().try_fold(0_i128, |sum, (lease, weights)| {
-            let own = [0, 1].map(|part| {
-                saturating_mul_div(
-                    charges[part],
-                    saturating_mul_div(weights[part], SHARE_SCALE, totals[part]),
-                    SHARE_SCALE,
-                )
+                own: used
+                    .max(1)
+                    .saturating_mul((value / self.billed.max(1)).max(1)),
+                whole: at_utility.map_or(Estimate { value, uncertain }, |it| it.1),
+                basic: used.max(1) * i128::from(pays_basic),
             });
-            Some(sum.saturating_add(self.of_point(lease, own, peak_w, utility)?))
-        })
-    }
-
-    /// The weighted energy of one point's energy and demand charges.
-    fn of_point(
-        &self,
-        lease: &LeasePrices,
-        [energy, demand]: [i128; 2],
-        peak_w: i128,
-        utility: Option<&UtilityDemand>,
-    ) -> Option<i128> {
-        let energy_cost = self.energy_cost(lease);
-        let demand_at = |price: i128| {
-            if price < lease.demand_price {
-                saturating_mul_div(demand, price, lease.demand_price)
-            } else {
-                demand
-            }
-        };
-        if let Some(utility) = utility.filter(|it| it.price < lease.demand_price) {
-            let cost = saturating_mul_div(energy, utility.rest, energy_cost)
-                .saturating_add(demand_at(utility.price));
-            return Some(cost / utility.average_price);
         }
-        let demand_cost = lease.demand_price.min(self.price_max) * peak_w + lease.capacity_charge;
-        let park_price = average_price(
-            energy_cost.saturating_add(demand_cost),
-            self.import.energy + self.unmetered,
-        );
-        Some(energy.saturating_add(demand_at(self.price_max)) / park_price.filter(|it| *it > 0)?)
+
+        let divide =
+            |points: &mut [PointCharges<'_>],
+             amount,
+             of: for<'p> fn(&'p mut PointCharges<'_>) -> &'p mut i128| {
+                let total = points
+                    .iter_mut()
+                    .map(|it| *of(it))
+                    .fold(0, i128::saturating_add);
+                for weight in points.iter_mut().map(of) {
+                    let share = saturating_mul_div(*weight, SHARE_SCALE, total);
+                    *weight = saturating_mul_div(amount, share, SHARE_SCALE);
+                }
+            };
+        let own = energy.saturating_mul(at_utility.map_or(price, |it| it.0));
+        divide(&mut points, own, |it| &mut it.own);
+        divide(&mut points, account.demand, |it| &mut it.basic);
+        Some(points)
+    }
+}
+
+impl PointCharges<'_> {
+    /// The point's part of the utility's `charges`. Its lease passes on the charge for demand or
+    /// capacity as far as both have one, and its energy bears its share of the rest.
+    fn cost(&self, whole: i128, charges: i128, basic: PossibleCharge) -> i128 {
+        let lease = self.lease;
+        let of_lease = lease
+            .demand_price
+            .saturating_mul(basic.peak_w)
+            .saturating_add(lease.capacity_charge);
+        let passed_on = if lease.capacity_charge > 0 && !basic.is_stated {
+            of_lease
+        } else {
+            of_lease.min(basic.amount)
+        };
+
+        let share = |part, whole| saturating_mul_div(part, SHARE_SCALE, whole);
+        let rest = (charges - passed_on).max(0);
+        saturating_mul_div(self.own, share(rest, whole), SHARE_SCALE).saturating_add(
+            saturating_mul_div(self.basic, share(passed_on, of_lease), SHARE_SCALE),
+        )
     }
 }
