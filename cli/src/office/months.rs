@@ -12,6 +12,7 @@ use wattle_market::units::{Money, WattHours};
 use wattle_reports::labels::extent_text;
 use wattle_reports::markup::grid_text;
 use wattle_reports::reconciliation::ReconciliationReport;
+use wattle_reports::reconciliation::margin_text;
 use wattle_words::document::Document;
 use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
@@ -220,7 +221,9 @@ fn margin_table(months: &[ClosedMonth], restated: &[MonthTotals]) -> Table {
                 || tr!("utility bill" => "pending"),
                 |bill| yuan(bill.amount),
             ),
-            totals.kept.map_or_else(String::new, yuan),
+            totals.kept.map_or_else(String::new, |it| {
+                margin_text(totals.lacks_export_payment, yuan(it))
+            }),
             yuan(totals.own_use),
             totals.failed_checks.to_string(),
         ]);

@@ -215,6 +215,8 @@ fn verification_report_states_its_settlement_stage_and_withholds_partial_totals(
     assert!(
         page.contains(resumed["withheld"].as_str().unwrap()) && page.contains("--resume 'kept'")
     );
+    // The emission factor is an input, and no total.
+    let page = page.replace("kg/kWh", "");
     assert!(!page.contains("kWh") && !page.contains("CNY"), "{page}");
 }
 

@@ -149,17 +149,17 @@ fn forged_amount_is_reported_with_its_entry_and_correct_value() {
     wording::check(wording::lines_with(&page.replace('<', "\n"), "class verdict")[0]);
 
     // Totals are shown only for an export that verifies.
-    let honest = wattle(
-        folder.path(),
-        &["log", "verify", &path("export"), "--policy", &policy],
-    )
-    .succeeded();
-    let total = wording::lines_with(&honest.stdout, "CNY")[0]
+    let details = |export: &str| {
+        let words = ["log", "verify", export, "--policy", &policy, "--verbose"];
+        wattle(folder.path(), &words)
+    };
+    let honest = details(&path("export")).succeeded();
+    let total = wording::lines_with(&honest.stdout, "Energy cost")[0]
         .rsplit(' ')
         .nth(1)
         .unwrap();
     assert!(
-        !ended.stdout.contains(total) && !page.contains(total),
+        !details(&forged).stdout.contains(total) && !page.contains(total),
         "{total}: {page}"
     );
 }

@@ -1,11 +1,11 @@
-//! The short form of a verification's results: the problems, and a few totals.
+//! The short form of a verification's results: the problems, and what the answers rest on.
 
 use tr::tr;
 use wattle_verify::claim::Report;
 use wattle_words::document::{Block, Document};
 use wattle_words::message;
 
-use crate::{Verdict, coverage, figures, months, page};
+use crate::{Verdict, coverage, months, page};
 
 /// What a terminal shows below the verdict, unless it asks for the details.
 pub fn document(report: &Report, verdict: &Verdict<'_>) -> Document {
@@ -16,7 +16,6 @@ pub fn document(report: &Report, verdict: &Verdict<'_>) -> Document {
         return document;
     };
     months::add_problems(&mut document, summary, verdict);
-    let mut rows = figures::key_rows(summary);
     let details = coverage::rows(coverage, report.unchecked, summary.utc_offset_minutes);
     let is_warning = |label: &String| {
         *label == message!("coverage.estimated")
@@ -25,7 +24,7 @@ pub fn document(report: &Report, verdict: &Verdict<'_>) -> Document {
             || *label == message!("coverage.stage") && !coverage.held.is_empty()
             || *label == message!("coverage.double-signing") && !coverage.double_signing.is_empty()
     };
-    rows.extend(details.into_iter().filter(|(label, _)| is_warning(label)));
+    let mut rows = Vec::from_iter(details.into_iter().filter(|(label, _)| is_warning(label)));
     let retractions = verdict.retracted_identifiers.iter();
     rows.extend(
         retractions.map(|it| crate::corrections::retraction(it, summary.utc_offset_minutes)),

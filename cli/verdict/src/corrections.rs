@@ -18,7 +18,10 @@ pub fn count(corrections: &[MeteringCorrection]) -> usize {
 
 /// The number and value of all corrections, if the park uses the billing rules.
 pub fn summary(coverage: &Coverage) -> Option<String> {
-    if coverage.corrections.is_none() && coverage.billing.is_none() {
+    if coverage.corrections.is_none()
+        && coverage.billing.is_none()
+        && coverage.restated_factors.is_empty()
+    {
         return None;
     }
     let record = coverage.billing.clone().unwrap_or_default();

@@ -70,6 +70,15 @@ pub fn rows(coverage: &Coverage, unchecked: u64, offset: i16) -> Vec<(String, St
         &record.disputes,
         offset,
     ));
+    rows.extend(coverage.restated_factors.iter().map(|(event, it)| {
+        let text = tr::tr!(
+            "entry {0}: the emission factor of {1} is restated as {2}",
+            event,
+            it.year,
+            wattle_words::shown::emission_factor(it.factor.milligrams_per_kwh.into())
+        );
+        (message!("correction.label"), text)
+    }));
     rows.extend(
         record
             .unapproved

@@ -105,22 +105,6 @@ pub fn rows(summary: &Summary) -> Vec<(String, String)> {
     rows
 }
 
-/// The few of the [`rows`] that a short report shows.
-pub(crate) fn key_rows(summary: &Summary) -> Vec<(String, String)> {
-    let labels = [
-        message!("figures.heading"),
-        message!("figures.generation"),
-        message!("figures.consumption"),
-        message!("figures.traded"),
-        message!("figures.pool"),
-        message!("label.energy-cost"),
-        message!("figures.defaults"),
-    ];
-    let mut rows = rows(summary);
-    rows.retain(|(label, _)| labels.contains(label));
-    rows
-}
-
 /// The summary as JSON, with null for each withheld value.
 pub(crate) fn json(summary: &Summary) -> Value {
     let from = summary.complete_from;

@@ -1,6 +1,7 @@
 //! Whether anyone was overcharged in a verified export, which is a different question from whether
 //! its ledger is unaltered.
 
+use maud::html;
 use tr::tr;
 use wattle_formats::books::Reconciliation;
 use wattle_formats::registration::ParticipantId;
@@ -9,9 +10,11 @@ use wattle_reports::{overcharge, solar};
 use wattle_verify::summary::Summary;
 use wattle_words::document::{Block, Document};
 use wattle_words::table::Table;
+use wattle_words::text::one_line;
 
 use crate::Verdict;
 use crate::period::period_text;
+use crate::verdict::BillAccess;
 
 fn named<'a>(month: &'a Reconciliation, summary: &'a Summary) -> ReconciliationReport<'a> {
     let names = summary
@@ -30,7 +33,10 @@ pub(crate) fn add_answer(document: &mut Document, summary: &Summary, verdict: &V
     let names = |id| name(id, summary);
     document.heading(tr!("Was anyone overcharged?"));
     match verdict.overcharge() {
-        Some(period) => period.add_to(document, &names),
+        Some(period) => {
+            period.add_to(document, &names);
+            add_bills(document, summary, verdict);
+        }
         None => document.text(tr!(
             "Cannot tell, because the verified entries contain no whole month that is closed."
         )),
@@ -79,6 +85,7 @@ pub(crate) fn add_problems(document: &mut Document, summary: &Summary, verdict: 
         if !period.tenants.is_empty() {
             document.table(period.table(&|id| name(id, summary)));
         }
+        add_bills(document, summary, verdict);
         document.notes(period.doubts().into_iter().chain(period.limits()));
     }
     add_plants(document, summary, verdict);
@@ -96,12 +103,44 @@ pub(crate) fn add_problems(document: &mut Document, summary: &Summary, verdict: 
     }
 }
 
+/// Appends the way to each overcharged tenant's bills.
+fn add_bills(document: &mut Document, summary: &Summary, verdict: &Verdict<'_>) {
+    let tenants = verdict.overcharge().map_or(&[][..], |it| &it.tenants);
+    let Some(access) = verdict.bills.as_ref().filter(|_| !tenants.is_empty()) else {
+        return;
+    };
+
+    let BillAccess::Command(options) = access else {
+        return document.push(Block::Html(
+            html! { ul #overcharged { @for tenant in tenants { li {
+                bdi { (one_line(&tr!("Bills of {}:", name(tenant.participant, summary)))) }
+                @for month in &tenant.months {
+                    " " a href={ "#bill/" (tenant.participant) "/" (month) } { (month) }
+                }
+            } } } },
+        ));
+    };
+    document.text(tr!(
+        "To see each tenant's latest such bill, in the same order:"
+    ));
+    for (tenant, month) in tenants
+        .iter()
+        .filter_map(|it| Some((it, it.months.last()?)))
+    {
+        document.push(Block::Command(format!(
+            "  wattle bill {options} --participant \"#{}\" --month {month}",
+            tenant.participant
+        )));
+    }
+}
+
 /// Appends what qualifies the green share, and each plant's yield.
 fn add_plants(document: &mut Document, summary: &Summary, verdict: &Verdict<'_>) {
     let names = |id| name(id, summary);
     let months = &verdict.reconciliations;
     let findings = verdict.green().map(|it| it.findings()).unwrap_or_default();
     findings.into_iter().for_each(|it| document.text(it));
+    document.notes(verdict.green().into_iter().flat_map(|it| it.factor_texts()));
 
     if let Some(table) = solar::yields(months, &names) {
         document.table(table);

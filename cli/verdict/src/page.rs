@@ -51,7 +51,12 @@ pub fn document((report, verdict): (&Report, &Verdict<'_>), run: VerificationRun
         months::add_answer(&mut document, &report.summary, verdict);
         document.heading(tr::tr!("Is the ledger unaltered?"));
     }
-    document.push(Block::Banner(verdict.reason.clone(), verdict.holds()));
+    let integrity = verdict.integrity_text(report);
+    document.push(if verdict.has_excess() {
+        Block::Text(integrity.clone())
+    } else {
+        Block::Banner(integrity.clone(), verdict.holds())
+    });
     if !verdict.findings.is_empty() {
         document.heading(message!("report.findings"));
     }
@@ -66,7 +71,7 @@ pub fn document((report, verdict): (&Report, &Verdict<'_>), run: VerificationRun
     document.heading(message!("report.repeat"));
     document.push(Block::Command(run.command.to_owned()));
     let root = report.root.map(|root| root.to_string()).unwrap_or_default();
-    document.signature(&message!("report.signed", root, verdict.reason));
+    document.signature(&message!("report.signed", root, integrity));
     document
 }
 

@@ -81,6 +81,19 @@ pub struct Verdict<'a> {
     pub(crate) office_readings: Vec<OfficeReadings>,
     /// The identifiers that the registrar took back.
     pub retracted_identifiers: Vec<&'a Retraction>,
+    /// How a reader gets from an overcharged tenant to its bills.
+    #[serde(skip)]
+    pub(crate) bills: Option<BillAccess>,
+}
+
+/// How the bills of a whole export are opened.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum BillAccess {
+    /// With `wattle bill` and these options, which name the export and the policy.
+    Command(String),
+    /// By the browser verifier's links.
+    Links,
 }
 
 impl<'a> Verdict<'a> {
@@ -111,6 +124,7 @@ impl<'a> Verdict<'a> {
             coverage.corrections = known.corrections;
             coverage.billing = known.billing;
             coverage.first_entries = known.first_entries;
+            coverage.restated_factors = known.restated_factors;
         }
         let reconciliations = if holds {
             summary.reconcile(&table_month)
@@ -125,7 +139,7 @@ impl<'a> Verdict<'a> {
             reason: match status {
                 Status::Failed => failed_sentence(report, policy),
                 Status::NotChecked => undecided_sentence(report),
-                Status::Ok => passed_sentence(report),
+                Status::Ok => passed_sentence(report, false),
             },
             park: &summary.park,
             log: report.origin.as_deref(),
@@ -159,6 +173,30 @@ impl<'a> Verdict<'a> {
             } else {
                 Vec::new()
             },
+            bills: None,
+        }
+    }
+
+    /// Lets each overcharged tenant lead to its bills. A cut does not have them.
+    #[must_use]
+    pub fn with_bills(mut self, access: BillAccess) -> Verdict<'a> {
+        self.bills = Some(access).filter(|_| self.from == 0);
+        self
+    }
+
+    /// Whether somebody was overcharged. An intact ledger is then no good news.
+    pub fn has_excess(&self) -> bool {
+        self.overcharge
+            .as_ref()
+            .is_some_and(|it| !it.tenants.is_empty())
+    }
+
+    /// The [`reason`](Verdict::reason) for a reader, which says "passed" only without an excess.
+    pub fn integrity_text(&self, report: &Report) -> String {
+        if self.holds() && self.has_excess() {
+            passed_sentence(report, true)
+        } else {
+            self.reason.clone()
         }
     }
 
@@ -334,7 +372,7 @@ fn undecided_sentence(report: &Report) -> String {
     }
 }
 
-fn passed_sentence(report: &Report) -> String {
+fn passed_sentence(report: &Report, has_excess: bool) -> String {
     let summary = &report.summary;
     let park = printable(&report.summary.park);
     let coverage = &summary.coverage;
@@ -342,6 +380,13 @@ fn passed_sentence(report: &Report) -> String {
     let time = moment::minute_text(coverage.complete_up_to.unwrap_or_default(), offset);
     let scope = match report.from {
         _ if report.size == 1 => message!("verdict.genesis", park),
+        0 if has_excess => tr!("The ledger of park {0} is unaltered up to {1}.", park, time),
+        from if has_excess => tr!(
+            "From entry {0} up to {1}, the ledger of park {2} is unaltered.",
+            from,
+            time,
+            park
+        ),
         0 => message!("verdict.passed", park, time),
         from => message!("verdict.passed-from", from, time, park),
     };

@@ -18,6 +18,7 @@ use wattle_formats::log::tiles::TileHashes;
 use wattle_formats::log::tree::leaf_hash;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
+use wattle_verdict::verdict::BillAccess;
 use wattle_verdict::verdict::Verdict;
 use wattle_verdict::{page, told};
 use wattle_verify::claim::Report;
@@ -199,12 +200,15 @@ impl Inspection {
     }
 
     fn first(&self, report: &Report) -> Markup {
-        let verdict = self.verdict(report);
+        let verdict = self.verdict(report).with_bills(BillAccess::Links);
         let mut details = Document::new(String::new());
         page::add_details(&mut details, (report, &verdict), &self.now);
         html! {
             @for answer in verdict.opening_lines(report) { p.answer { b { (answer) } } }
-            p.verdict.good[verdict.holds()] role="status" { (verdict.reason) }
+            @let is_plain = verdict.has_excess();
+            p.verdict.good[verdict.holds() && !is_plain].plain[is_plain] role="status" {
+                (verdict.integrity_text(report))
+            }
             @if !verdict.findings.is_empty() {
                 h2 { (message!("report.findings")) }
                 ol { @for found in &verdict.findings { li {

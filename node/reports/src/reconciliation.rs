@@ -147,7 +147,10 @@ impl<'a> ReconciliationReport<'a> {
             (tr!("Losses"), percent(month.energy.losses_bp)),
             (
                 tr!("Landlord's margin"),
-                month.money.kept().map(shown::amount),
+                month
+                    .money
+                    .kept()
+                    .map(|it| margin_text(month.money.lacks_export_payment, shown::amount(it))),
             ),
             (tr!("Payouts"), Some(shown::money(paid_out))),
         ];
@@ -519,4 +522,13 @@ pub(crate) fn change_text(change: &Change, offset: i16, names: overcharge::Names
         change.from.map(|it| moment::plain_text(it, offset)),
     ];
     Vec::from_iter(parts.into_iter().flatten()).join(" · ")
+}
+
+/// A margin, which is only a minimum while the utility's payment for exports is unknown.
+pub fn margin_text(lacks_export_payment: bool, amount: String) -> String {
+    if lacks_export_payment {
+        tr!("at least {}", amount)
+    } else {
+        amount
+    }
 }

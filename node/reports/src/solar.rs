@@ -6,6 +6,7 @@ use std::ops::Add;
 use serde::Serialize;
 use tr::tr;
 use wattle_formats::books::{Observed, PlantAccount, Reconciliation, SolarAccount, SolarFlows};
+use wattle_formats::registration::CarbonFactor;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::WattHours;
 use wattle_words::document::Document;
@@ -29,12 +30,18 @@ pub struct PeriodGreen {
     pub co2_g: Observed<i128>,
     /// The months whose generation is impossible, or contradicted by the grid connection.
     pub contradicted: Vec<LocalMonth>,
+    /// The months whose import is contradicted.
+    pub contradicted_imports: Vec<LocalMonth>,
+    /// The emission factors that were applied, each once.
+    pub factors: Vec<CarbonFactor>,
     /// The green energy that was also registered for sale, in Wh.
     pub registered_for_sale: i128,
     /// The emission factors that no grid in China has, in mg/kWh, by month.
     pub implausible_factors: BTreeMap<LocalMonth, u32>,
     /// How much less the sellers got than the utility's price for exports, in nano-yuan.
     pub underpaid: i128,
+    /// The months that this leaves out, because that price is unknown.
+    pub underpaid_unknown: Vec<LocalMonth>,
     /// Whether a plant has no rating, so that its output is not checked.
     pub has_unrated_plant: bool,
 }
@@ -54,18 +61,25 @@ impl PeriodGreen {
             .and_then(|(green, used)| shown::share(green, used));
 
         let accounts = || months.iter().filter_map(|it| it.solar.as_ref());
-        let contradicted = months.iter().filter(|it| it.contradicts_green_energy());
         let implausible = months.iter().filter_map(|month| {
             let emissions = month.emissions.as_ref().filter(|it| !it.is_plausible())?;
             Some((month.month, emissions.factor.milligrams_per_kwh))
         });
+        let select = |is_wanted: fn(&Reconciliation) -> bool| {
+            Vec::from_iter(months.iter().filter(|it| is_wanted(it)).map(|it| it.month))
+        };
+        let emissions = months.iter().filter_map(|it| it.emissions.as_ref());
+        let mut factors = Vec::from_iter(emissions.map(|it| it.factor.clone()));
+        factors.dedup();
 
         Some(PeriodGreen {
             first: months.first()?.month,
             last: months.last()?.month,
             green_share_bp: Observed::new(share, green.is_measured()),
             co2_g: sum(&|it| Some(it.emissions.as_ref()?.co2_g.map(i128::from))),
-            contradicted: contradicted.map(|it| it.month).collect(),
+            contradicted: select(Reconciliation::contradicts_green_energy),
+            contradicted_imports: select(Reconciliation::contradicts_import),
+            factors,
             registered_for_sale: accounts()
                 .map(|it| i128::from(it.registered_for_sale.0))
                 .sum(),
@@ -74,6 +88,10 @@ impl PeriodGreen {
                 .filter_map(|it| it.underpaid)
                 .map(|it| i128::from(it.0))
                 .sum(),
+            underpaid_unknown: select(|it| {
+                let has_export = it.energy.exported != Some(WattHours::ZERO);
+                has_export && it.solar.as_ref().is_some_and(|it| it.underpaid.is_none())
+            }),
             has_unrated_plant: accounts()
                 .flat_map(|it| &it.plants)
                 .any(|it| it.rated_w.is_none()),
@@ -88,8 +106,10 @@ impl PeriodGreen {
         };
 
         let tonnes = |grams: i128| format!("{} t", shown::tonnes(grams.saturating_mul(1_000_000)));
+        let is_credible =
+            self.implausible_factors.is_empty() && self.contradicted_imports.is_empty();
         let co2 = match self.co2_g.value().map(tonnes) {
-            Some(co2) if !self.implausible_factors.is_empty() => tr!("{} (NOT credible)", co2),
+            Some(co2) if !is_credible => tr!("{} (NOT credible)", co2),
             _ => with_basis(self.co2_g, tonnes),
         };
         tr!(
@@ -100,15 +120,35 @@ impl PeriodGreen {
         )
     }
 
+    /// One sentence for each emission factor, with its source.
+    pub fn factor_texts(&self) -> impl Iterator<Item = String> {
+        self.factors.iter().map(|it| {
+            tr!(
+                "The emission factor is {0} ({1}, {2}).",
+                shown::emission_factor(it.milligrams_per_kwh.into()),
+                translated(&it.name),
+                it.source
+            )
+        })
+    }
+
     /// One sentence for each finding that qualifies the answer.
     pub fn findings(&self) -> Vec<String> {
-        let list = |months: Vec<String>| months.join(", ");
+        let list = |months: &[LocalMonth]| {
+            Vec::from_iter(months.iter().map(ToString::to_string)).join(", ")
+        };
         let mut all = Vec::new();
 
         if !self.contradicted.is_empty() {
             all.push(tr!(
                 "{}: The reported generation is impossible, or the grid connection contradicts it.",
-                list(self.contradicted.iter().map(ToString::to_string).collect())
+                list(&self.contradicted)
+            ));
+        }
+        if !self.contradicted_imports.is_empty() {
+            all.push(tr!(
+                "{}: The park's meters contradict the import on which the CO₂ rests.",
+                list(&self.contradicted_imports)
             ));
         }
         if self.registered_for_sale > 0 {
@@ -121,12 +161,7 @@ impl PeriodGreen {
         if let Some(factor) = self.implausible_factors.values().next() {
             all.push(tr!(
                 "{0}: No province has an emission factor like {1}.",
-                list(
-                    self.implausible_factors
-                        .keys()
-                        .map(ToString::to_string)
-                        .collect()
-                ),
+                list(&Vec::from_iter(self.implausible_factors.keys().copied())),
                 shown::emission_factor((*factor).into())
             ));
         }
@@ -135,6 +170,13 @@ impl PeriodGreen {
                 "The sellers of solar energy together got {} less than the utility's price for \
                  exports, after their fees and before valley deductions.",
                 shown::money(self.underpaid)
+            ));
+        }
+        if !self.underpaid_unknown.is_empty() {
+            all.push(tr!(
+                "{}: It is unknown whether the sellers of solar energy got the utility's price, \
+                 because its payment for exports is not recorded.",
+                list(&self.underpaid_unknown)
             ));
         }
         if self.has_unrated_plant {
@@ -281,15 +323,13 @@ pub fn add_account(document: &mut Document, month: &Reconciliation, names: Names
         notes.extend(corrected_ratings(months, names));
     }
 
-    if let Some((green, emissions)) = PeriodGreen::of(months).zip(month.emissions.as_ref()) {
-        let factor = &emissions.factor;
-        notes.push(tr!(
-            "Green share and CO₂: {0}. The emission factor is {1} ({2}, {3}).",
-            green.answer_text(),
-            shown::emission_factor(factor.milligrams_per_kwh.into()),
-            translated(&factor.name),
-            factor.source
-        ));
+    if let Some(green) = PeriodGreen::of(months).filter(|_| month.emissions.is_some()) {
+        let answer = tr!("Green share and CO₂: {}.", green.answer_text());
+        notes.push(
+            green
+                .factor_texts()
+                .fold(answer, |all, it| format!("{all} {it}")),
+        );
         notes.extend(green.findings());
     }
     document.notes(notes);

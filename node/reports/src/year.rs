@@ -46,6 +46,8 @@ pub struct YearMonth {
     pub utility: Option<i128>,
     /// What the landlord keeps of the bills after those two.
     pub margin: Option<i128>,
+    /// Whether that lacks the utility's payment for exports, and so is only a minimum.
+    pub lacks_export_payment: bool,
 }
 
 impl YearMonth {
@@ -72,6 +74,7 @@ impl YearMonth {
             sellers: None,
             utility: None,
             margin: None,
+            lacks_export_payment: false,
         }
     }
 
@@ -125,6 +128,7 @@ impl Year {
             own.sellers = money.owed_to_sellers.map(|it| it.0.into());
             own.utility = closed.utility_bill.as_ref().map(|it| it.amount.0.into());
             own.margin = money.kept().map(|it| it.0.into());
+            own.lacks_export_payment = money.lacks_export_payment;
         }
     }
 
@@ -175,7 +179,7 @@ impl Year {
                 Cell::text(it.month),
                 money(it.billed),
                 money(it.utility),
-                money(it.margin),
+                money(it.margin.filter(|_| !it.lacks_export_payment)),
                 Cell::optional(it.used().value(), 3),
                 Cell::optional(it.generated().value(), 3),
                 Cell::optional(it.solar_used().value(), 3),

@@ -90,14 +90,19 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
     let told = told::diagnostics(report, &source, &args.folder.display().to_string());
     let mut found = Verdict::of(report, &policy_text, told, crate::version())
         .about(report, month)
-        .under(args.limit.apply_to(Default::default()));
+        .under(args.limit.apply_to(Default::default()))
+        .with_bills(verdict::BillAccess::Command(format!(
+            "--export {} --policy {}",
+            shown::argument(args.folder.display()),
+            shown::argument(args.policy.display())
+        )));
     if let Some((kept, discarded)) = kept.as_ref().zip(discarded) {
         found.dropped = kept.discarded_entries(&source, &policy, discarded.restore.size)?;
     }
     let is_verbose = output.is_verbose();
     output.print(&found.among(&report.claims), |writer| {
         paragraph(writer, &(found.opening_lines(report).join("\n") + "\n"))?;
-        paragraph(writer, &found.reason)?;
+        paragraph(writer, &found.integrity_text(report))?;
         writeln!(writer)?;
         if is_verbose {
             write_details(writer, report, &found)?;

@@ -397,6 +397,10 @@ impl Green {
         let participants = state.registry.participants().iter();
         let names = Vec::from_iter(participants.map(|(id, it)| (*id, it.name.as_str())));
         for month in months.iter().filter(|it| is_wanted(it.month)) {
+            if month.has_failure_against_green() {
+                self.green_share = Observed::new(self.green_share.value(), false);
+            }
+
             let report = ReconciliationReport::new(month, names.iter().copied());
             self.contradictions
                 .extend(month.green_contradictions().map(|check| {

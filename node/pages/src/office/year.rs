@@ -6,6 +6,7 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::books::{Observed, narrow};
 use wattle_market::interval::LocalMonth;
+use wattle_reports::reconciliation::margin_text;
 use wattle_reports::usage::month_name;
 use wattle_reports::year::{Year, YearMonth};
 use wattle_words::shown;
@@ -112,6 +113,11 @@ fn money(year: &Year, today: &Today) -> Markup {
         ui::stat(icon, color, &label, &value, &tr!("CNY"), &note)
     };
     let owed = shown::yuan(today.debts.iter().sum());
+    let margin = if year.months.iter().any(|it| it.lacks_export_payment) {
+        tr!("Margin, without unrecorded payments for exports")
+    } else {
+        tr!("Margin")
+    };
 
     html! {
         (figure(Icon::Bill, "grid", tr!("Billed"), |it| it.billed))
@@ -119,7 +125,7 @@ fn money(year: &Year, today: &Today) -> Markup {
             (figure(Icon::Sun, "sun", tr!("Owed to sellers"), |it| it.sellers))
         }
         (figure(Icon::Grid, "grid", tr!("Utility bills"), |it| it.utility))
-        (figure(Icon::Wallet, "park", tr!("Margin"), |it| it.margin))
+        (figure(Icon::Wallet, "park", margin, |it| it.margin))
         (ui::stat(Icon::Alert, "storage", &tr!("Still owed"), &owed, &tr!("CNY"),
             &tr!("Today, on all bills")))
     }
@@ -180,8 +186,9 @@ fn months(year: &Year) -> Markup {
                 @if has_sellers { td.number.desktop { (yuan(it.sellers)) } }
                 td.number.desktop { (yuan(it.utility)) }
                 td.number {
-                    @if it.billed.is_some() { b { (yuan(it.margin)) } }
-                    @else { span.soft { (tr!("Not closed")) } }
+                    @if it.billed.is_some() {
+                        b { (margin_text(it.lacks_export_payment, yuan(it.margin))) }
+                    } @else { span.soft { (tr!("Not closed")) } }
                 }
                 td.number { (text(it.generated(), whole_kwh)) }
                 td.number.desktop { (text(it.solar_used(), whole_kwh)) }

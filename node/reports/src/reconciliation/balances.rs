@@ -8,7 +8,7 @@ use wattle_market::units::{Money, WattHours};
 use wattle_words::shown;
 use wattle_words::table::Table;
 
-use super::ReconciliationReport;
+use super::{ReconciliationReport, margin_text};
 
 pub(super) fn main_meter(energy: &EnergyBalance) -> String {
     let is_metered = |source| source != Some(GridSource::UtilityBill);
@@ -84,8 +84,14 @@ pub(super) fn money(month: &Reconciliation) -> Table {
         table.row([tr!("Less what sellers are owed"), yuan(sellers)]);
     }
     table.row([tr!("Less the utility bill"), yuan(utility)]);
+    if money.lacks_export_payment {
+        table.row([tr!("Plus the payment for exports"), yuan(None)]);
+    }
     table.rule();
-    table.row([tr!("Margin"), yuan(money.kept())]);
+    table.row([
+        tr!("Margin"),
+        margin_text(money.lacks_export_payment, yuan(money.kept())),
+    ]);
     for (label, value) in [
         (tr!("· including notes of"), money.notes),
         (tr!("· without the landlord's own bill of"), money.own_use),

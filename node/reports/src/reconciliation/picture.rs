@@ -93,7 +93,7 @@ fn money(month: &Reconciliation) -> Option<Vec<Term>> {
     let money = &month.money;
     let both = |label: String| [label.clone(), label];
     // The landlord's own bill is neither income nor cost.
-    let margin = i128::from(money.kept()?.0);
+    let margin = i128::from(money.kept().filter(|_| !money.lacks_export_payment)?.0);
     Some(vec![
         ("park", money.owed_by_tenants?.0.into(), both(tr!("Bills"))),
         (

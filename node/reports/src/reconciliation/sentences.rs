@@ -10,6 +10,8 @@ use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Price, WattHours};
 use wattle_words::shown;
 
+use crate::overcharge::months_text;
+
 /// What a check is about.
 pub fn title(code: CheckCode) -> String {
     match code {
@@ -96,6 +98,14 @@ pub(super) fn cause(input: Option<MissingInput>, month: &Reconciliation) -> Stri
 
 /// The value of a failed check against its limits.
 pub(super) fn failure(check: &Check, month: &Reconciliation) -> String {
+    let text = value_text(check, month);
+    match check.months {
+        Some((first, last)) => tr!("In {0} together: {1}", months_text(first, last), text),
+        None => text,
+    }
+}
+
+fn value_text(check: &Check, month: &Reconciliation) -> String {
     let value = check.value.unwrap_or(0);
     let (low, high) = check.limits.unwrap_or_default();
     let all = |unit: fn(i64) -> String| [value, low, high].map(unit);
@@ -105,6 +115,13 @@ pub(super) fn failure(check: &Check, month: &Reconciliation) -> String {
     let [price, price_low, price_high] = all(|it| shown::average(Price(it)));
     let [amount, _, most] = all(|it| shown::money(it.into()));
     let metered = |it: Option<WattHours>| energy(it.unwrap_or_default().0);
+    let balance = month
+        .overcharge
+        .as_ref()
+        .and_then(|it| it.energy_comparison);
+    let balance = balance.filter(|it| it.flows.is_some_and(|it| it.exported.is_some()));
+    let losses = balance.map(|it| WattHours(it.supplied.0.saturating_sub(it.billed.0)));
+    let losses = losses.or(month.energy.losses);
     match (check.code, check.part) {
         (CheckCode::Identity, Some(CheckPart::MeteredEnergy)) => {
             tr!("The meters differ from the settled energy by {}.", kwh)
@@ -125,23 +142,26 @@ pub(super) fn failure(check: &Check, month: &Reconciliation) -> String {
             )
         }
         (CheckCode::UtilityEnergy, Some(CheckPart::Export)) => tr!(
-            "The utility bill shows exports of {0}, but the main meter shows {1}.",
+            "The utility bill shows exports of {0}, but the main meter {1} for the same days.",
             kwh,
-            metered(month.energy.exported)
+            energy(low.midpoint(high))
         ),
         (CheckCode::UtilityEnergy, _) => tr!(
-            "The utility bill shows imports of {0}, but the main meter shows {1}.",
+            "The utility bill shows imports of {0}, but the main meter {1} for the same days.",
             kwh,
-            metered(month.energy.imported)
+            energy(low.midpoint(high))
         ),
-        (CheckCode::Losses, _) if month.energy.losses.is_none() => tr!(
+        (CheckCode::Losses, _) if losses.is_none() && value > 0 => tr!(
+            "The grid supplied more than the meters show, even if all solar energy was exported."
+        ),
+        (CheckCode::Losses, _) if losses.is_none() => tr!(
             "The meters show more than the grid supplied: losses are {} even without any export.",
             share
         ),
         (CheckCode::Losses, _) if value < 0 => tr!(
             "The meters show {0} more than the grid supplied: losses are {1}, and {2} to {3} \
              is usual.",
-            energy(month.energy.losses.unwrap_or_default().0.saturating_neg()),
+            energy(losses.unwrap_or_default().0.saturating_neg()),
             share,
             share_low,
             share_high
@@ -149,7 +169,7 @@ pub(super) fn failure(check: &Check, month: &Reconciliation) -> String {
         (CheckCode::Losses, _) => tr!(
             "The grid supplied {0} more than the meters show: losses are {1}, and {2} to {3} \
              is usual.",
-            metered(month.energy.losses),
+            metered(losses),
             share,
             share_low,
             share_high

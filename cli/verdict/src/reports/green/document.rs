@@ -173,7 +173,12 @@ impl Green {
         self.add_footprint(document);
         self.add_gap(document);
         document.heading(tr!("Park indicators"));
-        let share = observed::text(self.green_share, shown::percent);
+        let share = match self.green_share.value() {
+            Some(share) if !self.contradictions.is_empty() => {
+                tr!("{} (NOT credible)", shown::percent(share))
+            }
+            _ => observed::text(self.green_share, shown::percent),
+        };
         document.push(Block::Fields(vec![(tr!("Green share"), share)]));
         let mut table = Table::of([
             tr!("indicator"),
