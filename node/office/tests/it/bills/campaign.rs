@@ -263,7 +263,6 @@ fn compare_with_targets(all: &[Outcome], is_complete: bool) -> Vec<bool> {
         UnderstatedUtilityBill,
         HiddenInExport,
         StuckExport,
-        FalseAddedLosses,
     ]);
     let with_false_plants = select(&|it| it.conduct.is_about_a_plant());
     let [unclear, accused, failed] =
@@ -280,10 +279,13 @@ fn compare_with_targets(all: &[Outcome], is_complete: bool) -> Vec<bool> {
         is_rare("false plants, not blamed", &with_false_plants, |it| !it.blames_a_plant(), 0.05),
     ];
     if is_complete {
+        let with_false_losses = large(&[FalseAddedLosses]);
         let buyers = [MarketBuyer, ShapedHours];
         let buyers = select(&|it| buyers.contains(&it.conduct) && is_overcharged(it, 0.01));
         #[rustfmt::skip]
         targets.extend([
+            // Without its line, this is a false total, which only a main meter can contradict.
+            is_rare("false losses, cleared", &with_false_losses, Outcome::is_cleared, 0.05),
             is_rare("markups, no amount", &large(&[Markup]), |it| !it.is_accused(), 0.0),
             is_rare("true inputs, no amount", &with_true_inputs, |it| !it.is_accused(), 0.10),
             is_rare("market buyers, no amount", &buyers, |it| !it.is_accused(), 0.05),

@@ -94,15 +94,24 @@ impl ClosedMonth<'_> {
 }
 
 impl<'a> Neighborhood<'a> {
-    /// Two months on either side give the days that a window with one neighbor lacks.
+    /// Two months on either side give the days that a window with one neighbor lacks. A first
+    /// period may overlap the month before it, so the two are never joined.
     fn of(own: &'a ClosedMonth<'a>) -> Neighborhood<'a> {
         let fits = |it: &ClosedMonth<'_>| it.is_itemized() && own.is_itemized();
-        let earlier = (1..=2).map_while(|it| own.earlier(it).filter(fits));
-        let mut months = Vec::from_iter(earlier);
+        let mut months = Vec::<ClosedMonth<'_>>::new();
+        for earlier in (1..=2).map_while(|it| own.earlier(it).filter(fits)) {
+            if months.last().unwrap_or(own).has_uncertain_start() {
+                break;
+            }
+            months.push(earlier);
+        }
         months.reverse();
         let place = months.len();
         months.push(*own);
-        months.extend(own.later().filter(fits));
+        months.extend(
+            own.later()
+                .filter(|it| fits(it) && !it.has_uncertain_start()),
+        );
 
         let runs = [(0, 0), (1, 0), (0, 1), (1, 1)].into_iter();
         let runs =

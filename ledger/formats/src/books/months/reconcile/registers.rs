@@ -91,11 +91,15 @@ impl ClosedMonth<'_> {
     }
 
     /// The opening register of a first period was read in the round, also if its closing one is
-    /// missing.
+    /// missing or ends a tenancy.
     fn true_period(&self, row: &BilledPeriod, period: IntervalRange) -> IntervalRange {
+        let month = self.period();
+        let is_unread = !row.is_read && period == month;
+        let has_ended = period.first == month.first && self.time_in_use(row).last < month.last;
+
         match self.reading_period() {
             _ if !self.is_hand_read(row.meter) => period,
-            Some(it) if !row.is_read && period == self.period() && self.has_uncertain_start() => {
+            Some(it) if (is_unread || has_ended) && self.has_uncertain_start() => {
                 IntervalRange::new(period.first.minus(it.lead), period.last)
             }
             _ => self.with_lead(period),
