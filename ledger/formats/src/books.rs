@@ -9,11 +9,12 @@
 //! * [`Books`] reads the month closes. It gives each month's totals, and the [`Restatement`]s that
 //!   turn the [`View`] as billed into the restated one.
 //! * [`Books::reconcile`] gives each month's [`Reconciliation`], which every front end only prints.
-//!   It includes the month's [`SolarAccount`].
+//!   It includes the month's [`SolarAccount`], and gives its [`ParkFigures`].
 
 mod bill_lines;
 mod booking;
 mod energy;
+mod figures;
 mod grid_purchases;
 mod legacy;
 mod months;
@@ -26,6 +27,7 @@ mod solar;
 pub use bill_lines::{LineAmount, bill_lines, traded_energy};
 pub use booking::{Booking, IntervalRun, MonthClose, PointRun, TrueUp};
 pub use energy::Energy;
+pub use figures::ParkFigures;
 pub use grid_purchases::{GridPurchases, average_price};
 pub use legacy::EarlierMarket;
 pub use months::{Books, net_use_by_point};

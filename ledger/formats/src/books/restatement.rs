@@ -164,6 +164,16 @@ impl Restatement {
             ..*self
         }
     }
+
+    /// Its energy. If a note does not say which meter was wrong, its purchases count as consumption
+    /// and its sales as generation.
+    pub(super) fn attributed_energy(&self) -> Energy {
+        let mut energy = self.energy();
+        if self.withheld == Some(Withheld::Consumption) {
+            (energy.used, energy.generated) = (energy.purchased, energy.sold);
+        }
+        energy
+    }
 }
 
 /// The figures that become unknown in totals that include these restatements. Without any solar
@@ -183,17 +193,9 @@ pub fn withheld_by<'a>(
 /// becomes unknown, and the result is always `None`.
 ///
 /// A restatement never adds green energy. More generation counts as exported, and less is taken
-/// from the exports first. If a note does not say which meter was wrong, its purchases count as
-/// consumption and its sales as generation.
+/// from the exports first.
 pub fn restate_park(park: &mut ParkUse, changes: &[Restatement]) -> Option<Withheld> {
-    let attributed = |change: &Restatement| {
-        let mut energy = change.energy();
-        if change.withheld == Some(Withheld::Consumption) {
-            (energy.used, energy.generated) = (energy.purchased, energy.sold);
-        }
-        energy
-    };
-    let change: Energy = changes.iter().map(attributed).sum();
+    let change: Energy = changes.iter().map(Restatement::attributed_energy).sum();
     if (change.used, change.generated) != (0, 0) {
         let exported = park.exported + change.generated;
         park.used += change.used;

@@ -7,7 +7,6 @@ pub use output::MeasuredOutput;
 use super::{LIMITS, Observed};
 use crate::registration::{CarbonFactor, ParticipantId};
 use serde::{Deserialize, Serialize};
-use wattle_market::green::ParkUse;
 use wattle_market::interval::IntervalRange;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price, WattHours};
@@ -80,7 +79,7 @@ pub struct SolarAccount {
     pub plants: Vec<PlantAccount>,
     /// Whether the export comes from the main meter or the utility, and not from the points.
     pub is_export_from_grid: bool,
-    /// The consumption of all points.
+    /// The consumption of all points, with what their batteries lost or kept.
     pub consumption: Observed<WattHours>,
     /// The part of the consumption that solar energy covered.
     pub green: Observed<WattHours>,
@@ -93,27 +92,9 @@ pub struct SolarAccount {
     /// How much less the sellers got together than the utility's price for exports, after fees and
     /// before valley deductions; null if that price is unknown and the fees are small.
     pub underpaid: Option<Money>,
-}
-
-impl SolarAccount {
-    /// Corrects the month's traced totals, which follow load profiles wherever `has_estimates`.
-    /// Every report on green energy calls this, so that all of them agree with the account.
-    pub fn correct(&self, traced: &mut ParkUse, has_estimates: bool) {
-        let exported = self.total.exported;
-        let is_better = self.is_export_from_grid && (has_estimates || exported.is_measured());
-        let Some(exported) = exported.value().filter(|_| is_better) else {
-            return;
-        };
-
-        traced.exported = i128::from(exported.0).min(traced.generated).max(0);
-        let stayed = traced.generated - traced.exported;
-        let green = if has_estimates {
-            stayed - traced.stored + traced.returned
-        } else {
-            traced.green.min(stayed + traced.returned)
-        };
-        traced.green = green.min(traced.used).max(0);
-    }
+    /// Whether the export is unknown only because the books have not read the settlements.
+    #[serde(skip)]
+    pub(crate) lacks_load_curve: bool,
 }
 
 /// The location-based emissions of a month's import.

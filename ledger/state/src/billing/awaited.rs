@@ -1,5 +1,6 @@
 //! Finds the meters whose readings for the open months are lagging.
 
+use super::periods::PeriodEnd;
 use crate::State;
 use wattle_formats::books::AwaitedReadings;
 use wattle_formats::registration::{Meter, MeterKind};
@@ -22,7 +23,9 @@ impl State {
             let register = self.readings.latest(meter.id).map(|(at, _)| at);
             let latest = register.max(self.billing.latest_energy(meter.id));
             let from = latest.map_or(meter.from, DeliveryInterval::next).max(open);
-            let is_awaited = from.plus(lag) < end && self.occupant(meter, from.plus(lag)).is_some();
+            let due = from.plus(lag);
+            let from = self.after_round(meter, from).min(end);
+            let is_awaited = due < end && self.occupant(meter, due.max(from)).is_some();
             (if is_awaited { from } else { end }, meter.id)
         };
         let of = |kinds: [MeterKind; 2]| {
@@ -43,5 +46,18 @@ impl State {
         let mut meters = Vec::from_iter(unread.map(|it| it.1));
         meters.sort_unstable();
         Some(AwaitedReadings::new(from, meters))
+    }
+
+    /// A month's closing reading gives all of its energy, even if it precedes the month's end.
+    fn after_round(&self, meter: &Meter, unread: DeliveryInterval) -> DeliveryInterval {
+        let offset = self.registry.utc_offset_minutes();
+        let last = unread.last_of_month(offset);
+        let before = last.minus(45 * DeliveryInterval::PER_DAY);
+        let first = before.last_of_month(offset).next().max(self.billing.open());
+
+        match self.meter_period(meter, (first, last)) {
+            Some(period) if period.end == PeriodEnd::Reading => last.next(),
+            _ => unread,
+        }
     }
 }

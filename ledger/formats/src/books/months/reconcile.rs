@@ -22,9 +22,9 @@ mod weighting;
 use super::account::AccountMonth;
 use super::{Books, Close};
 use crate::books::{
-    BillCheck, Cause, Change, Check, CheckCode, CheckOutcome, CheckPart, GridSource, LIMITS,
-    ListedChange, MissingInput, MonthInputs, Overcharge, Reconciliation, ReconciliationInputs,
-    Restatement, TableMonth, Withheld,
+    BillCheck, Cause, Change, Check, CheckCode, CheckOutcome, CheckPart, Emissions, GridSource,
+    LIMITS, ListedChange, MissingInput, MonthInputs, Observed, Overcharge, Reconciliation,
+    ReconciliationInputs, Restatement, TableMonth, Withheld, narrow,
 };
 use crate::derived::Fact;
 use crate::record::{Override, SharedEnergy, UtilityLines};
@@ -32,6 +32,7 @@ use crate::registration::{MeterId, ParticipantId};
 use std::collections::BTreeMap;
 use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
 use wattle_market::point::PointId;
+use wattle_market::units::WattHours;
 
 /// The codes of a draft's flags begin with this.
 const DRAFT_PREFIX: &str = "draft.";
@@ -50,7 +51,7 @@ struct RestatementDelta {
     has_energy_notes: bool,
     /// The part of `net_use` that notes changed.
     noted_net_use: i128,
-    /// Whether `used` and `generated` are unknown.
+    /// Whether `used` and `generated` are only attributed.
     is_withheld: bool,
 }
 
@@ -141,8 +142,8 @@ impl RestatementDelta {
     fn add(&mut self, change: &Restatement) {
         let energy = change.energy();
         self.net_use += energy.net_import();
-        self.used += energy.used;
-        self.generated += energy.generated;
+        self.used += change.attributed_energy().used;
+        self.generated += change.attributed_energy().generated;
         self.exported += energy.exported;
         self.is_withheld |= change.withheld == Some(Withheld::Consumption);
         match change.cause {
@@ -277,7 +278,10 @@ impl<'a> Reconciler<'a> {
         }
 
         let offset = self.inputs.utc_offset_minutes;
-        let grid_import = self.books.grid_import(own.close.sums.period, offset);
+        let mut grid_import = self.books.grid_import(own.close.sums.period, offset);
+        if !grid_import.is_measured() {
+            grid_import = Observed::new(energy.imported.or(grid_import.value()), false);
+        }
         let mut result = Reconciliation {
             month,
             utc_offset_minutes: self.inputs.utc_offset_minutes,
@@ -285,7 +289,7 @@ impl<'a> Reconciler<'a> {
             utility_bill: own.close.utility_bill.clone(),
             utility_lines: own.utility_lines().cloned(),
             grid_import,
-            emissions: own.emissions(grid_import),
+            emissions: None,
             energy,
             shared_energy: own.shared_energy(),
             loss_balance: if is_draft {
@@ -321,6 +325,16 @@ impl<'a> Reconciler<'a> {
             limits: LIMITS.version,
         };
         result.withdraw_contradicted_figures();
+
+        let figures = result.figures();
+        result.grid_import = figures.imported.map(|it| WattHours(narrow(it)));
+        result.emissions = own.factor().map(|factor| {
+            let figures = figures.at_factor(Some(factor.milligrams_per_kwh.into()));
+            Emissions {
+                factor: factor.clone(),
+                co2_g: figures.co2_ug.map(|it| narrow(it / 1_000_000)),
+            }
+        });
         Some(result)
     }
 }

@@ -59,9 +59,6 @@ impl Reconciliation {
 
         if self.failures_against_import().next().is_some() {
             withdraw(&mut self.grid_import);
-            self.emissions
-                .iter_mut()
-                .for_each(|it| withdraw(&mut it.co2_g));
         }
 
         let has_failure = self.has_failure_against_green();

@@ -6,10 +6,10 @@ use super::super::supplement::BillDetails;
 use super::ClosedMonth;
 use super::plants::Plant;
 use crate::books::{
-    Emissions, EnergyBalance, GridSource, Observed, PlantAccount, SolarAccount, SolarFlows,
+    EnergyBalance, GridSource, Observed, ParkFigures, PlantAccount, SolarAccount, SolarFlows,
     average_price, narrow,
 };
-use crate::registration::{MeterKind, ParticipantId};
+use crate::registration::{CarbonFactor, MeterKind, ParticipantId};
 use std::ops::Add;
 use wattle_market::interval::IntervalRange;
 use wattle_market::units::{Money, Price, WattHours};
@@ -67,19 +67,28 @@ impl ClosedMonth<'_> {
         let generated = sum(outputs.iter().map(|it| it.generated));
         let surplus = sum(outputs.iter().map(|it| it.surplus));
         let from_grid = self.export_by_grid(&outputs);
-        let from_points = || {
-            self.export_of_points()
-                .filter(|_| self.unread_sellers().next().is_none())
-        };
+        let has_all_sellers = self.unread_sellers().next().is_none();
+        let by_points = self.export_of_points().filter(|_| has_all_sellers);
+        // A restatement names no interval, so it never adds green energy.
+        let by_points = by_points.map(|it| (it + self.restated_sum(|it| it.generated)).max(0));
         let exported = match surplus.value() {
             Some(0) => surplus,
             most => from_grid
-                .unwrap_or_else(|| Observed::new(from_points(), false))
+                .unwrap_or(Observed::new(by_points, false))
                 .map(|it| it.min(most.unwrap_or(it))),
         };
 
-        let consumption = self.consumption(generated);
-        let green = self.green(generated, exported, consumption);
+        let mut figures = ParkFigures {
+            generated,
+            exported,
+            used: self.consumption(generated),
+            ..ParkFigures::default()
+        };
+        figures.derive_green(by_points);
+        let exported = figures.exported;
+        // Only a trace tells a battery's export from the plants'.
+        let green = provided(figures.green, !self.has_battery() || by_points == Some(0));
+
         let tradable: i128 = outputs
             .iter()
             .map(|it| i128::from(it.plant.inputs.tradable.0))
@@ -103,7 +112,7 @@ impl ClosedMonth<'_> {
                 .map(|it| self.plant_account(it, surplus, exported))
                 .collect(),
             is_export_from_grid: from_grid.is_some(),
-            consumption: energy(consumption),
+            consumption: energy(figures.used),
             green: energy(green),
             resold,
             registered_for_sale: WattHours(narrow(sold_twice)),
@@ -111,7 +120,13 @@ impl ClosedMonth<'_> {
             underpaid: self
                 .underpaid(&outputs, feed_in)
                 .map(|it| Money(narrow(it))),
+            lacks_load_curve: exported.value().is_none() && has_all_sellers,
         })
+    }
+
+    fn has_battery(&self) -> bool {
+        let mut accounts = self.accounts.iter();
+        accounts.any(|(_, it)| it.meters.iter().any(is_battery))
     }
 
     pub(super) fn bill_details(&self, participant: ParticipantId) -> Option<&BillDetails> {
@@ -228,10 +243,6 @@ impl ClosedMonth<'_> {
     fn export_by_grid(&self, outputs: &[Output<'_>]) -> Option<Figure> {
         let periods = outputs.iter().map(|it| self.with_lead(it.plant.period));
         let whole = periods.clone().reduce(IntervalRange::span)?;
-        let has_battery = self
-            .accounts
-            .iter()
-            .any(|(_, it)| it.meters.iter().any(is_battery));
 
         let candidates = self.stated_exports().map(|it| {
             let period = match it.source {
@@ -254,7 +265,10 @@ impl ClosedMonth<'_> {
         } else {
             exported.saturating_mul(whole.length()) / period.length().max(1)
         };
-        Some(Observed::new(Some(prorated), is_exact && !has_battery))
+        Some(Observed::new(
+            Some(prorated),
+            is_exact && !self.has_battery(),
+        ))
     }
 
     /// The plants share the export in proportion to their surplus.
@@ -298,39 +312,12 @@ impl ClosedMonth<'_> {
     /// It is measured if all meters were read for the same days. Behind a two-way meter, it
     /// includes the generation.
     fn consumption(&self, generated: Figure) -> Figure {
-        let used = self.sum(|it| it.used()) + self.restated_sum(|it| it.used);
+        let billed = self.sum(|it| it.net_use() + it.metered(MeterKind::Generation));
+        let used = billed + self.restated_sum(|it| it.used);
         let is_restated =
             self.restated_sum(|it| (it.has_true_ups || it.has_energy_notes).into()) > 0;
         let is_measured = !self.close.sums.has_estimates && !is_restated;
         Observed::new(generated.value().and(Some(used)), is_measured)
-    }
-
-    /// Only interval meters show what the lines lost, and a battery's losses need the trace.
-    fn green(&self, generated: Figure, exported: Figure, consumption: Figure) -> Figure {
-        let Some(total) = generated.value().filter(|it| *it > 0) else {
-            return generated;
-        };
-
-        let has_battery = self
-            .accounts
-            .iter()
-            .any(|(_, it)| it.meters.iter().any(is_battery));
-        let by_points = self
-            .export_of_points()
-            .filter(|_| !self.close.sums.has_estimates);
-        let unused = match by_points {
-            Some(own) if exported.is_measured() => exported.value().max(Some(own)),
-            Some(own) => Some(own),
-            None => exported.value(),
-        };
-
-        let green = unused
-            .zip(consumption.value())
-            .map(|(unused, used)| (total - unused).min(used).max(0));
-        Observed::new(
-            green,
-            by_points.is_some() && consumption.is_measured() && !has_battery,
-        )
     }
 
     /// The mean feed-in price of some plants, in micro-yuan per kWh. `None` if they have no energy,
@@ -408,19 +395,8 @@ impl ClosedMonth<'_> {
     }
 
     /// The office's restated factor takes the place of the ledger's.
-    pub(super) fn emissions(&self, import: Observed<WattHours>) -> Option<Emissions> {
+    pub(super) fn factor(&self) -> Option<&CarbonFactor> {
         let recorded = self.solar_inputs()?.factor.as_ref();
-        let factor = self
-            .all
-            .books
-            .restated_factor(self.month)
-            .or(recorded)?
-            .clone();
-        let grams =
-            |it: WattHours| i128::from(it.0) * i128::from(factor.milligrams_per_kwh) / 1_000_000;
-        Some(Emissions {
-            co2_g: import.map(|it| narrow(grams(it))),
-            factor,
-        })
+        self.all.books.restated_factor(self.month).or(recorded)
     }
 }
