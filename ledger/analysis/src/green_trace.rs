@@ -5,10 +5,10 @@ use crate::opening::Opening;
 use crate::over_issued::OverIssued;
 use crate::rules_in_force::RulesInForce;
 use serde::Serialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use wattle_formats::books::{
-    AwaitedReadings, Booking, Books, Energy, PointRun, Restatement, SolarAccount, Withheld,
-    restate_park,
+    AwaitedReadings, Booking, Books, Energy, Observed, ParkFigures, PointRun, Restatement,
+    Withheld, restate_park,
 };
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
@@ -90,7 +90,12 @@ pub struct GreenTrace {
     pub stocks: OpeningStocks,
     /// The restated totals of each month, of which the others are the sums.
     #[serde(skip)]
-    months: BTreeMap<LocalMonth, GreenSums>,
+    pub(crate) months: BTreeMap<LocalMonth, GreenSums>,
+    /// The months that [`GreenTrace::divide_months`] found no green energy for.
+    #[serde(skip)]
+    pub unknown_months: Vec<LocalMonth>,
+    #[serde(skip)]
+    offset: i16,
 }
 
 /// The data of the first pass. It omits settlement lines that arrive in order, which the second
@@ -243,25 +248,42 @@ impl GreenTrace {
         GreenTrace::trace(opening, reader, from, to, stocks)
     }
 
-    /// Lets a whole month follow its solar account. Returns whether its green energy changed.
-    pub fn follow_account(&mut self, month: LocalMonth, account: &SolarAccount) -> bool {
-        let Some(sums) = self.months.get_mut(&month) else {
-            return false;
-        };
+    /// Takes each month's totals from its `figures`, and returns their sum. A month whose green
+    /// energy is unknown is left out, and everything is withheld if that leaves none.
+    pub fn divide_months(
+        &mut self,
+        figures: impl Fn(LocalMonth, Observed<ParkUse>) -> ParkFigures,
+    ) -> ParkFigures {
+        let offset = self.offset;
+        let month_of = |it: &Restatement| LocalMonth::of(it.first, offset);
+        let restated = BTreeSet::from_iter(self.restatements.iter().map(month_of));
 
-        let before = sums.park.green;
-        let has_estimates = sums.points.values().any(|it| it.not_measured > 0);
-        account.correct(&mut sums.park, has_estimates);
-        let after = sums.park.green;
-        for point in sums.points.values_mut() {
-            point.follow_park(before, after);
+        let mut known = Vec::new();
+        for (month, sums) in &mut self.months {
+            let is_measured =
+                !restated.contains(month) && sums.points.values().all(|it| it.not_measured == 0);
+            let own = figures(*month, Observed::new(Some(sums.park), is_measured));
+            if let Some(park) = own.divide(sums.park, sums.points.values_mut()) {
+                sums.park = park;
+                known.push(own);
+            } else {
+                self.unknown_months.push(*month);
+            }
         }
 
+        if known.is_empty() {
+            self.withheld = Some(Withheld::Consumption);
+        } else {
+            let unknown = &self.unknown_months;
+            self.months.retain(|month, _| !unknown.contains(month));
+            self.restatements
+                .retain(|it| !unknown.contains(&month_of(it)));
+        }
         self.sum_months();
-        before != after
+        known.into_iter().sum()
     }
 
-    fn sum_months(&mut self) {
+    pub(crate) fn sum_months(&mut self) {
         self.park = ParkUse::default();
         self.points.clear();
         self.intervals = self.months.values().map(|it| it.intervals).sum();
@@ -287,6 +309,7 @@ impl GreenTrace {
 
         let settings = std::mem::take(&mut reader.settings);
         let offset = opening.ledger.genesis().body().utc_offset_minutes;
+        found.offset = offset;
         let unsigned = TraceTerms::default();
         let rule = |interval| {
             let begun = settings.range(..=interval).next_back();

@@ -8,7 +8,7 @@
 use crate::opening::Opening;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use std::ops::{Add, AddAssign};
+use std::ops::AddAssign;
 use wattle_formats::books::{
     AwaitedReadings, Booking, Books, Energy, Observed, Restatement, narrow,
 };
@@ -104,6 +104,7 @@ struct Cell {
     is_estimate: bool,
     used: i64,
     own: i64,
+    self_used: i64,
     taken: i64,
     received: i64,
     sent: i64,
@@ -116,6 +117,7 @@ impl Cell {
         self.is_settled = true;
         self.is_estimate = !line.actual;
         let energy = Energy::of(line);
+        self.self_used = narrow(energy.self_used);
         [self.used, self.own, self.taken, self.received, self.sent] = [
             energy.used,
             energy.certified_on_site,
@@ -135,8 +137,8 @@ pub struct GreenUse {
     only: Option<PointId>,
     factors: Map<DeliveryInterval, CarbonFactor>,
     restatements: Vec<Restatement>,
-    /// The park's import in each month, with the mean factor in mg/kWh.
-    imports: Vec<(Observed<WattHours>, i128)>,
+    /// Each month's import without its account, and its mean factor in mg/kWh.
+    pub imports: Vec<(LocalMonth, Observed<WattHours>, i128)>,
     /// The readings that the period awaits. If it ends before them, all of it has readings.
     pub missing_readings: Option<AwaitedReadings>,
     /// The owner of each point.
@@ -267,7 +269,8 @@ impl GreenUse {
             } else {
                 books.grid_import((previous.next().max(from), last.min(to)), offset)
             };
-            self.imports.push((import, sum / count));
+            self.imports
+                .push((LocalMonth::of(last, offset), import, sum / count));
             next = last.next();
         }
     }
@@ -280,16 +283,11 @@ impl GreenUse {
             .is_some_and(|it| Some(&it.from) <= first())
     }
 
-    /// The park's import in Wh, and its CO₂ in micrograms. Without a factor in mg/kWh, each month
-    /// has the mean of the ledger's.
-    pub fn grid_import(&self, factor: Option<u32>) -> [Observed<i128>; 2] {
-        let sum = |weight: &dyn Fn(i128) -> i128| {
-            let months = self.imports.iter();
-            let weighted =
-                months.map(|(import, own)| import.map(|it| i128::from(it.0) * weight(*own)));
-            weighted.reduce(Add::add).unwrap_or_default()
-        };
-        [sum(&|_| 1), sum(&|own| factor.map_or(own, i128::from))]
+    /// What each point used of its own generation in estimated intervals. That earns no
+    /// certificates, so [`GreenUse::rows`] lacks it.
+    pub fn uncertified_own_use(&self) -> impl Iterator<Item = (PointId, i128)> {
+        let cells = self.cells.iter();
+        cells.map(|((point, _), it)| (*point, i128::from(it.self_used) - i128::from(it.own)))
     }
 
     fn fact(&mut self, whom: ParticipantId, fact: Fact, within: impl Fn(DeliveryInterval) -> bool) {

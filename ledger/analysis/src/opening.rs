@@ -9,6 +9,7 @@ use wattle_formats::holders::{HeldPoint, Holders};
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_market::interval::DeliveryInterval;
 use wattle_state::State;
+use wattle_state::billing::MonthDraft;
 use wattle_state::ledger::Ledger;
 use wattle_verify::coverage::{CompleteFrom, Coverage};
 use wattle_verify::start::read_state;
@@ -20,6 +21,7 @@ pub struct Opening<'a> {
     pub ledger: Ledger,
     /// What the draft of the open months would add to the log, as encoded entries.
     drafted: Vec<Vec<u8>>,
+    months: Vec<MonthDraft>,
     missing_readings: Option<AwaitedReadings>,
 }
 
@@ -56,6 +58,7 @@ impl<'a> Opening<'a> {
             source,
             ledger,
             drafted: Vec::new(),
+            months: Vec::new(),
             missing_readings: None,
         })
     }
@@ -67,7 +70,7 @@ impl<'a> Opening<'a> {
         if state.billing.from().is_none() || last < state.billing.open() {
             return period;
         }
-        state.clone().into_draft_with(&mut |at, facts| {
+        let draft = state.clone().into_draft_with(&mut |at, facts| {
             for (participant, fact) in facts.iter().filter(|it| at <= last && is_reported(&it.1)) {
                 let participant = *participant;
                 let fact = fact.clone();
@@ -79,6 +82,7 @@ impl<'a> Opening<'a> {
                 self.drafted.push(entry.encode());
             }
         });
+        self.months = draft.months;
         self.missing_readings = state.missing_readings().filter(|it| it.from <= last);
         // Nothing is settled before the first point.
         let points = state.registry.points().iter().map(|(_, point)| point.from);
@@ -89,6 +93,11 @@ impl<'a> Opening<'a> {
                 .as_ref()
                 .map_or(last, |it| it.end_of(start, last)),
         )
+    }
+
+    /// The open months, if [`Opening::add_draft`] has drafted them.
+    pub fn drafted_months(&self) -> &[MonthDraft] {
+        &self.months
     }
 
     /// The readings that the drafted period awaits.

@@ -2,9 +2,10 @@
 
 use super::Extent;
 use serde::{Deserialize, Serialize};
-use wattle_formats::books::{AwaitedReadings, Restatement, View, Withheld};
+use wattle_formats::books::{AwaitedReadings, Restatement, View, Withheld, narrow};
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::trace::TraceTerms;
+use wattle_market::green::{ParkUse, PointUse};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
@@ -61,9 +62,9 @@ pub struct GreenMonth {
 pub struct GreenPark {
     /// Total generation.
     pub generated: WattHours,
-    /// Total usage, excluding battery charging.
+    /// Total usage. In a whole month, it includes what batteries lost or kept.
     pub used: WattHours,
-    /// Green energy that the points used.
+    /// The part of that which green energy covered.
     pub green: WattHours,
     /// Green energy charged into batteries.
     pub stored: WattHours,
@@ -73,6 +74,45 @@ pub struct GreenPark {
     pub exported: WattHours,
     /// Peak 15-minute import or export power at the grid connection, in watts.
     pub exchange_w: u64,
+}
+
+impl From<GreenPark> for ParkUse {
+    fn from(of: GreenPark) -> ParkUse {
+        let mut park = ParkUse::default();
+        [park.generated, park.used, park.green] = [of.generated, of.used, of.green].map(wide);
+        [park.stored, park.returned, park.exported] =
+            [of.stored, of.returned, of.exported].map(wide);
+        park.exchange_w = of.exchange_w.into();
+        park
+    }
+}
+
+impl From<ParkUse> for GreenPark {
+    fn from(of: ParkUse) -> GreenPark {
+        GreenPark {
+            generated: WattHours(narrow(of.generated)),
+            used: WattHours(narrow(of.used)),
+            green: WattHours(narrow(of.green)),
+            stored: WattHours(narrow(of.stored)),
+            returned: WattHours(narrow(of.returned)),
+            exported: WattHours(narrow(of.exported)),
+            exchange_w: u64::try_from(of.exchange_w).unwrap_or(u64::MAX),
+        }
+    }
+}
+
+impl From<GreenPoint> for PointUse {
+    fn from(of: GreenPoint) -> PointUse {
+        let mut point = PointUse::default();
+        [point.used, point.green, point.green_not_measured] =
+            [of.used, of.green, of.green_not_measured].map(wide);
+        point.not_measured = of.not_measured;
+        point
+    }
+}
+
+fn wide(energy: WattHours) -> i128 {
+    energy.0.into()
 }
 
 /// A metering point's usage.
