@@ -11,7 +11,7 @@ use std::sync::Arc;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_client::api::{Registry, Status};
-use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
+use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::point::BuildingId;
 use wattle_market::units::WattHours;
 use wattle_reports::park::flows::{FlowPeriod, ParkFlows, ParkTotals};
@@ -174,8 +174,15 @@ impl<'a> Overview<'a> {
             (heading(&tr!("Park overview"), &purpose, clock))
             (picture::picture(self))
             @if let Some(year) = self.months { (zero_carbon::card(year, emissions(year))) }
-            @if let Some((month, totals)) = self.billed_month() {
-                (energy::billed_month(month, totals, self.months))
+            @if self.is_unmeasured() {
+                @if let Some(flows) = &self.flows {
+                    @if let FlowPeriod::Month(month) = flows.period {
+                        (energy::billed_month(month, flows.totals, self.months))
+                    }
+                }
+                p.soft.disclosure {
+                    (tr!("No meter has reported today, so today's energy is not known."))
+                }
                 (prices(&park.prices))
             } @else {
                 h2 { (energy::period(day, park.prices.first, offset)) }
@@ -189,14 +196,14 @@ impl<'a> Overview<'a> {
         dated(body, park.stale_since, status.park_time_ms, offset)
     }
 
-    /// The last billed month, if no meter has measured anything today.
-    fn billed_month(&self) -> Option<(LocalMonth, ParkTotals)> {
-        let flows = self.flows.as_ref()?;
-        let FlowPeriod::Month(month) = flows.period else {
-            return None;
+    /// Whether the day is settled on estimates alone.
+    fn is_unmeasured(&self) -> bool {
+        let has_figures = match self.flows.as_ref().map(|it| it.period) {
+            Some(FlowPeriod::Month(_)) => false,
+            Some(_) => true,
+            None => self.day.intervals.is_empty(),
         };
-        let is_unmeasured = self.day.intervals.values().all(|it| it.is_estimate);
-        is_unmeasured.then_some((month, flows.totals))
+        !has_figures && self.day.intervals.values().all(|it| it.is_estimate)
     }
 }
 

@@ -30,8 +30,12 @@ pub(crate) fn card(year: &Year, actions: Markup) -> Markup {
                     (tr!("{0} kWh more would reach {1}%.",
                         figure(gap.missing_wh + 499, whole_kwh), CLEAN_PERCENT_MIN))
                 }
-            } @else {
+            } @else if is_measured {
                 span data-missing="0" { (tr!("That meets the goal of {}%.", CLEAN_PERCENT_MIN)) }
+            } @else {
+                span data-missing="0" {
+                    (tr!("Estimates cannot confirm the goal of {}%.", CLEAN_PERCENT_MIN))
+                }
             }
         }
         (bar(&gap))

@@ -1,4 +1,6 @@
-//! Released names of items that have been renamed.
+//! Released names of items that have been renamed, and superseded items.
+
+mod figures;
 
 pub(crate) mod energy {
     pub use crate::energy::{EnergyTotal as Bought, PurchasesAndSales as BothWays};

@@ -2,6 +2,7 @@
 
 pub mod disclosure;
 pub mod flows;
+pub mod month;
 
 use wattle_client::api::{ClearedInterval, GreenPark};
 use wattle_formats::books::{Booking, Energy, narrow};

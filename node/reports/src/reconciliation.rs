@@ -143,7 +143,6 @@ impl<'a> ReconciliationReport<'a> {
         let rows = [
             (tr!("Utility price, CNY/kWh"), price(prices.utility)),
             (tr!("Price charged, CNY/kWh"), price(prices.charged)),
-            (tr!("Markup"), percent(prices.markup_bp)),
             (tr!("Losses"), percent(month.energy.losses_bp)),
             (
                 tr!("Landlord's margin"),

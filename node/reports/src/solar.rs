@@ -1,11 +1,12 @@
 //! The solar account and the emissions of some months, as the office and the regulator read them.
 
 use std::collections::BTreeMap;
-use std::ops::Add;
 
 use serde::Serialize;
 use tr::tr;
-use wattle_formats::books::{Observed, PlantAccount, Reconciliation, SolarAccount, SolarFlows};
+use wattle_formats::books::{
+    Observed, ParkFigures, PlantAccount, Reconciliation, SolarAccount, SolarFlows,
+};
 use wattle_formats::registration::CarbonFactor;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::WattHours;
@@ -49,17 +50,7 @@ pub struct PeriodGreen {
 impl PeriodGreen {
     /// Sums some reconciliations, oldest first. `None` without any.
     pub fn of(months: &[Reconciliation]) -> Option<PeriodGreen> {
-        let sum = |of: &dyn Fn(&Reconciliation) -> Option<Observed<i128>>| {
-            let figures = months.iter().map(|it| of(it).unwrap_or_default());
-            figures.reduce(Add::add).unwrap_or_default()
-        };
-        let green = sum(&|it| Some(it.solar.as_ref()?.green.map(|it| it.0.into())));
-        let used = sum(&|it| Some(it.solar.as_ref()?.consumption.map(|it| it.0.into())));
-        let share = green
-            .value()
-            .zip(used.value())
-            .and_then(|(green, used)| shown::share(green, used));
-
+        let sum: ParkFigures = months.iter().map(Reconciliation::figures).sum();
         let accounts = || months.iter().filter_map(|it| it.solar.as_ref());
         let implausible = months.iter().filter_map(|month| {
             let emissions = month.emissions.as_ref().filter(|it| !it.is_plausible())?;
@@ -75,8 +66,8 @@ impl PeriodGreen {
         Some(PeriodGreen {
             first: months.first()?.month,
             last: months.last()?.month,
-            green_share_bp: Observed::new(share, green.is_measured()),
-            co2_g: sum(&|it| Some(it.emissions.as_ref()?.co2_g.map(i128::from))),
+            green_share_bp: sum.green_share_bp(),
+            co2_g: sum.co2_ug.map(|it| it / 1_000_000),
             contradicted: select(Reconciliation::contradicts_green_energy),
             contradicted_imports: select(Reconciliation::contradicts_import),
             factors,
@@ -134,9 +125,6 @@ impl PeriodGreen {
 
     /// One sentence for each finding that qualifies the answer.
     pub fn findings(&self) -> Vec<String> {
-        let list = |months: &[LocalMonth]| {
-            Vec::from_iter(months.iter().map(ToString::to_string)).join(", ")
-        };
         let mut all = Vec::new();
 
         if !self.contradicted.is_empty() {
@@ -186,6 +174,21 @@ impl PeriodGreen {
         }
         all
     }
+}
+
+fn list(months: &[LocalMonth]) -> String {
+    Vec::from_iter(months.iter().map(ToString::to_string)).join(", ")
+}
+
+/// Says why the green energy leaves out some months. `None` if there are none.
+pub fn unknown_months_text(months: &[LocalMonth]) -> Option<String> {
+    (!months.is_empty()).then(|| {
+        tr!(
+            "{}: The green energy is unknown, and left out. A plant has no generation meter or no \
+             reading, or the month is being closed.",
+            list(months)
+        )
+    })
 }
 
 /// A figure, and whether it is measured.

@@ -4,10 +4,10 @@ use std::ops::Add;
 
 use tr::tr;
 use wattle_client::api::GreenPark;
-use wattle_formats::books::{Observed, Reconciliation, SolarFlows};
+use wattle_formats::books::{Observed, ParkFigures, Reconciliation, SolarFlows};
 use wattle_formats::yearly::Purchases;
+use wattle_market::green::ParkUse;
 use wattle_market::interval::LocalMonth;
-use wattle_market::units::WattHours;
 
 use crate::park::Ratio;
 use crate::sheet::{Cell, Sheet};
@@ -32,7 +32,9 @@ pub struct Year {
 pub struct YearMonth {
     /// The month.
     pub month: LocalMonth,
-    /// Its green energy, unless it awaits its readings.
+    /// Its energy and CO₂.
+    pub figures: ParkFigures,
+    /// Those figures with the battery's flows, unless its green energy is unknown.
     pub green: Observed<GreenPark>,
     /// The CO₂ of the park's import, in micrograms.
     pub co2_ug: Observed<i128>,
@@ -51,24 +53,14 @@ pub struct YearMonth {
 }
 
 impl YearMonth {
-    /// A month without its money. Unless the grid connection has measured the `import`, it is the
-    /// consumption that green energy did not cover. The emission `factor` is in mg/kWh.
-    pub fn new(
-        month: LocalMonth,
-        green: Observed<GreenPark>,
-        import: Observed<WattHours>,
-        factor: i128,
-    ) -> YearMonth {
-        let uncovered = green.value().map(|it| (it.used.0 - it.green.0).max(0));
-        let import = match import {
-            Observed::Measured(energy) => Observed::Measured(energy.0),
-            _ => Observed::new(uncovered, false),
-        };
-
+    /// A month without its money.
+    pub fn of(month: LocalMonth, figures: ParkFigures, traced: ParkUse) -> YearMonth {
+        let totals = figures.divide(traced, []).map(GreenPark::from);
         YearMonth {
             month,
-            green,
-            co2_ug: import.map(|it| i128::from(it) * factor),
+            figures,
+            green: Observed::new(totals, figures.green.is_measured()),
+            co2_ug: figures.co2_ug,
             solar: None,
             billed: None,
             sellers: None,
@@ -80,33 +72,22 @@ impl YearMonth {
 
     /// The solar generation.
     pub fn generated(&self) -> Observed<i128> {
-        self.with_basis(|it| it.generated, |it| it.generated)
+        self.figures.generated
     }
 
     /// The solar energy that left the park.
     pub fn exported(&self) -> Observed<i128> {
-        self.with_basis(|it| it.exported, |it| it.exported)
-    }
-
-    /// A total can be measured although its hours are not.
-    fn with_basis(
-        &self,
-        traced: fn(GreenPark) -> WattHours,
-        account: fn(SolarFlows) -> Observed<WattHours>,
-    ) -> Observed<i128> {
-        let is_measured = self.solar.is_some_and(|it| account(it).is_measured());
-        let value = self.green.value().map(|it| traced(it).0.into());
-        Observed::new(value, is_measured || self.green.is_measured())
+        self.figures.exported
     }
 
     /// The solar energy that the park used, directly or through a battery.
     pub fn solar_used(&self) -> Observed<i128> {
-        self.green.map(|it| it.green.0.into())
+        self.figures.green
     }
 
     /// The consumption.
     pub fn used(&self) -> Observed<i128> {
-        self.green.map(|it| it.used.0.into())
+        self.figures.used
     }
 }
 
@@ -138,9 +119,20 @@ impl Year {
         closed.map(of).reduce(|sum, it| Some(sum? + it?))?
     }
 
-    /// The sum of a figure over the months that have their readings.
+    /// The sum of a figure over the months that have their readings. It is an estimate if some of
+    /// them lack that figure.
     pub fn energy(&self, of: fn(&YearMonth) -> Observed<i128>) -> Observed<i128> {
-        self.read().map(of).reduce(Add::add).unwrap_or_default()
+        let known = self.read().filter_map(|it| of(it).value());
+        Observed::new(
+            known.reduce(Add::add),
+            self.read().all(|it| of(it).is_measured()),
+        )
+    }
+
+    /// The months that have their readings, and whose green energy is still unknown.
+    pub fn unknown_months(&self) -> Vec<LocalMonth> {
+        let unknown = self.read().filter(|it| it.green.value().is_none());
+        unknown.map(|it| it.month).collect()
     }
 
     /// Names the months that [`Year::money`] covers.
@@ -161,7 +153,9 @@ impl Year {
 
     /// `None` without any consumption.
     pub fn zero_carbon_gap(&self) -> Option<ZeroCarbonGap> {
-        let used = self.energy(YearMonth::used).value()?;
+        let used = self
+            .energy(|it| it.green.map(|it| it.used.0.into()))
+            .value()?;
         let green = self.energy(YearMonth::solar_used).value()?;
         ZeroCarbonGap::new(used, green, self.purchases.counted())
     }
@@ -187,6 +181,9 @@ impl Year {
                 Cell::optional(it.co2_ug.value().map(|it| it / 1_000_000), 3),
                 Cell::Text(basis(it.co2_ug)),
                 money(it.sellers),
+                Cell::optional(it.figures.imported.value(), 3),
+                Cell::optional(it.exported().value(), 3),
+                Cell::optional(it.figures.green_share_bp().value(), 2),
             ]
         };
 
@@ -204,13 +201,17 @@ impl Year {
                 tr!(">CO₂, kg"),
                 tr!("Basis of the CO₂"),
                 tr!(">Owed to sellers, CNY"),
+                tr!(">Import, kWh"),
+                tr!(">Solar exported, kWh"),
+                tr!(">Green share, %"),
             ],
             rows: self.months.iter().map(row).collect(),
         }
     }
 
     fn read(&self) -> impl Iterator<Item = &YearMonth> {
-        self.months.iter().filter(|it| it.green.value().is_some())
+        let months = self.months.iter();
+        months.filter(|it| it.figures.imported.value().is_some())
     }
 }
 
@@ -226,14 +227,36 @@ fn period<'a>(mut months: impl Iterator<Item = &'a YearMonth>) -> Option<String>
 mod tests {
     use super::*;
 
-    fn month(index: u32, kwh: Option<[i64; 2]>, import: Observed<WattHours>) -> YearMonth {
-        let green = kwh.map(|[used, green]| {
-            let mut park = GreenPark::default();
-            (park.used.0, park.green.0) = (used * 1_000, green * 1_000);
+    /// A month with its consumption, its green energy and any measured import, in kWh.
+    fn month(index: u32, kwh: Option<[i128; 2]>, imported: Option<i128>) -> YearMonth {
+        let traced = kwh.map(|[used, green]| {
+            let mut park = ParkUse::default();
+            (park.used, park.green) = (used * 1_000, green * 1_000);
             park
         });
-        let month = LocalMonth(2027 * 12 + index);
-        YearMonth::new(month, Observed::new(green, true), import, 420_000)
+        let mut figures = ParkFigures::of_month(None, Observed::new(traced, true), None);
+        if let Some(kwh) = imported {
+            figures.imported = Observed::Measured(kwh * 1_000);
+        }
+        let figures = figures.at_factor(Some(420_000));
+        YearMonth::of(LocalMonth(2027 * 12 + index), figures, ParkUse::default())
+    }
+
+    #[test]
+    fn a_month_without_its_generation_adds_its_co2_and_no_share() {
+        let known = month(0, Some([1_000, 300]), Some(700));
+        let year = Year::new(2027, vec![known, month(1, None, Some(300))]);
+
+        assert_eq!(
+            year.energy(|it| it.co2_ug),
+            Observed::Measured(420_000_000_000)
+        );
+        assert_eq!(
+            year.energy(YearMonth::solar_used),
+            Observed::Estimated(300_000)
+        );
+        assert_eq!(year.zero_carbon_gap().unwrap().clean_bp, 3_000);
+        assert_eq!(year.unknown_months(), [LocalMonth(2027 * 12 + 1)]);
     }
 
     #[test]
@@ -241,13 +264,9 @@ mod tests {
         let mut year = Year::new(
             2027,
             vec![
-                month(
-                    0,
-                    Some([1_000, 300]),
-                    Observed::Measured(WattHours(720_000)),
-                ),
-                month(1, Some([1_000, 500]), Observed::Unknown),
-                month(2, None, Observed::Unknown),
+                month(0, Some([1_000, 300]), Some(720)),
+                month(1, Some([1_000, 500]), None),
+                month(2, None, None),
             ],
         );
 

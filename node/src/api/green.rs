@@ -14,7 +14,7 @@ use super::failure::Failure;
 use super::history::{ENTRIES_AT_ONCE, Log, indexed};
 use super::private::participant;
 use super::query::Parameters;
-use super::reconciliation::solar_accounts;
+use super::reconciliation::accounts;
 use super::usage::Range;
 use crate::event_loop::View;
 use crate::index::LeafCursor;
@@ -26,11 +26,9 @@ use std::collections::btree_map::Entry;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, watch};
+use wattle_checks::reconciliation::Accounts;
 use wattle_client::api::{Extent, GreenMonth, GreenPark, GreenPoint, GreenSettings};
-use wattle_formats::books::{
-    AwaitedReadings, Booking, Observed, Restatement, SolarAccount, SolarFlows, Withheld, narrow,
-    restate_park,
-};
+use wattle_formats::books::{AwaitedReadings, Booking, Observed, Withheld, narrow, restate_park};
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::trace::TraceTerms;
@@ -58,10 +56,7 @@ pub struct GreenCache {
 pub(super) struct TracedMonth {
     pub(super) range: Range,
     /// Its totals, unless it awaits its readings.
-    pub(super) green: Observed<GreenPark>,
-    /// Its solar account, once it is over and read.
-    pub(super) solar: Option<SolarFlows>,
-    is_read: bool,
+    pub(super) park: Observed<ParkUse>,
 }
 
 /// The months of each year as they were settled, valid until a settlement or a draft changes them.
@@ -148,16 +143,9 @@ pub(super) async fn green(
         fill(&mut answer, &known, month, range);
         answer.restatements = restatements_of(&api, None, range).await?;
         answer.awaited = known.awaited.clone().filter(|it| it.from <= range.1);
-        restate(&mut answer.park, &answer.restatements);
-        if answer.awaited.is_none() && answer.park.generated.0 > 0 {
-            let account = solar_accounts(&api, answer.month..=answer.month)
-                .await?
-                .remove(&answer.month);
-            account
-                .iter()
-                .for_each(|it| follow_account(&mut answer, it));
-        }
-        answer.withheld = known.is_unread(range).then_some(Withheld::GreenEnergy);
+        let accounts = accounts(&api, answer.month..=answer.month).await?;
+        let is_known = divide(&mut answer, &accounts).is_some() && !known.is_unread(range);
+        answer.withheld = (!is_known).then_some(Withheld::GreenEnergy);
         answer
             .restatements
             .retain(|change| change.participant == participant);
@@ -172,7 +160,7 @@ pub(super) async fn green(
     }
 }
 
-/// The restated totals of each month of a year that has a settlement. `None` if they are not ready
+/// The traced totals of each month of a year that has a settlement. `None` if they are not ready
 /// in time. A slow calculation finishes in the background.
 pub(super) async fn months_of_year(
     api: &Api,
@@ -198,41 +186,33 @@ pub(super) async fn months_of_year(
         });
         task.await.map_err(|_| Failure::stopping())?
     };
-    let traced: Result<_, Failure> = tokio::time::timeout(wait, traced).await.unwrap_or(Ok(None));
-    let Some(mut months) = traced? else {
-        return Ok(None);
-    };
+    tokio::time::timeout(wait, traced).await.unwrap_or(Ok(None))
+}
 
-    let Some((first, last)) = months.first().zip(months.last()) else {
-        return Ok(Some(months));
-    };
-    let whole = (first.range.0, last.range.1);
-    let changes = restatements_of(api, None, whole).await?;
-    let name = |at| LocalMonth::of(at, api.genesis.body().utc_offset_minutes);
-    let has_solar = months
-        .iter()
-        .any(|it| it.green.value().is_some_and(|it| it.generated.0 > 0));
-    let accounts = if has_solar {
-        solar_accounts(api, name(whole.0)..=name(whole.1)).await?
-    } else {
-        BTreeMap::new()
-    };
-
-    for month in &mut months {
-        let own = Vec::from_iter(changes.iter().filter_map(|it| it.within(month.range)));
-        let account = accounts.get(&name(month.range.0)).filter(|_| month.is_read);
-        let is_measured = month.green.is_measured();
-        let park = month.green.value().map(|mut park| {
-            restate(&mut park, &own);
-            account
-                .iter()
-                .for_each(|it| adjust(&mut park, |park| it.correct(park, !is_measured)));
-            park
-        });
-        month.green = Observed::new(park, is_measured && own.is_empty());
-        month.solar = account.map(|it| it.total);
+/// The traced totals of a closed month. `None` if they are not ready in time.
+pub(super) async fn closed_month(
+    api: &Api,
+    first: DeliveryInterval,
+) -> Result<Option<TracedMonth>, Failure> {
+    let api = api.clone();
+    let task = tokio::spawn(async move { traced(&api, &known(&api).await?, first).await });
+    match tokio::time::timeout(CALCULATION_WAIT, task).await {
+        Ok(finished) => finished.map_err(|_| Failure::stopping())?.map(Some),
+        Err(_) => Ok(None),
     }
-    Ok(Some(months))
+}
+
+async fn traced(
+    api: &Api,
+    known: &GreenInputs,
+    at: DeliveryInterval,
+) -> Result<TracedMonth, Failure> {
+    let (reached, _) = watch::channel(known.month_before_first());
+    let (month, range) = month_of(api, known, at, &reached).await?;
+    let is_read = !known.is_unread(range) && month.settled.is_some();
+    let is_measured = month.points.iter().all(|it| it.not_measured == 0);
+    let park = Observed::new(is_read.then(|| month.park.into()), is_measured);
+    Ok(TracedMonth { range, park })
 }
 
 async fn trace_year(
@@ -241,58 +221,32 @@ async fn trace_year(
     year: u32,
 ) -> Result<Vec<TracedMonth>, Failure> {
     let year_of = |at| LocalMonth::of(at, known.offset).0 / 12;
-    let (reached, _) = watch::channel(known.month_before_first());
     let mut months = Vec::new();
     let mut at = known.first;
 
     while at < known.settled && year_of(at) <= year {
         let last = at.last_of_month(known.offset);
         if year_of(at) == year && known.occupied <= last {
-            let (month, range) = month_of(api, known, at, &reached).await?;
-            let is_read = !known.is_unread(range) && month.settled.is_some();
-            let is_measured = month.points.iter().all(|it| it.not_measured == 0);
-            let green = Observed::new(is_read.then_some(month.park), is_measured);
-            months.push(TracedMonth {
-                range,
-                green,
-                solar: None,
-                is_read: known.awaited.as_ref().is_none_or(|it| it.from > range.1),
-            });
+            months.push(traced(api, known, at).await?);
         }
         at = last.next();
     }
     Ok(months)
 }
 
-fn restate(totals: &mut GreenPark, changes: &[Restatement]) {
-    adjust(totals, |park| _ = restate_park(park, changes));
-}
+/// Divides the month's figures among its points. `None` if its green energy is unknown.
+fn divide(month: &mut GreenMonth, accounts: &Accounts) -> Option<()> {
+    let mut traced = month.park.into();
+    restate_park(&mut traced, &month.restatements);
+    let figures = accounts.figures(month.month, Observed::Estimated(traced), None);
 
-fn follow_account(month: &mut GreenMonth, account: &SolarAccount) {
-    let before = month.park.green.0.into();
-    let has_estimates = month.estimated_lines > 0;
-    adjust(&mut month.park, |park| account.correct(park, has_estimates));
-
-    for point in &mut month.points {
-        let mut own = PointUse::default();
-        own.used = point.used.0.into();
-        own.green = point.green.0.into();
-        own.green_not_measured = point.green_not_measured.0.into();
-        own.follow_park(before, month.park.green.0.into());
+    let mut points = Vec::from_iter(month.points.iter().map(|it| PointUse::from(*it)));
+    month.park = figures.divide(traced, &mut points)?.into();
+    for (point, own) in month.points.iter_mut().zip(points) {
         point.green = WattHours(narrow(own.green));
         point.green_not_measured = WattHours(narrow(own.green_not_measured));
     }
-}
-
-/// Changes the totals of a response as the market's own type.
-fn adjust(totals: &mut GreenPark, change: impl FnOnce(&mut ParkUse)) {
-    let mut park = ParkUse::default();
-    [park.generated, park.used, park.green, park.exported] =
-        [totals.generated, totals.used, totals.green, totals.exported].map(|it| it.0.into());
-    [park.stored, park.returned] = [totals.stored, totals.returned].map(|it| it.0.into());
-    change(&mut park);
-    [totals.generated, totals.used, totals.green, totals.exported] =
-        [park.generated, park.used, park.green, park.exported].map(|it| WattHours(narrow(it)));
+    Some(())
 }
 
 /// Traces newly settled intervals until the node stops.
@@ -524,19 +478,11 @@ impl Month {
             green_not_measured: energy(of.green_not_measured),
             not_measured: of.not_measured,
         });
-        let mut park = GreenPark::default();
-        park.generated = energy(trace.park.generated);
-        park.used = energy(trace.park.used);
-        park.green = energy(trace.park.green);
-        park.stored = energy(trace.park.stored);
-        park.returned = energy(trace.park.returned);
-        park.exported = energy(trace.park.exported);
-        park.exchange_w = u64::try_from(trace.park.exchange_w).unwrap_or(u64::MAX);
         let stocks = stocks.iter();
         Month {
             settled: trace.range,
             intervals: trace.intervals,
-            park,
+            park: trace.park.into(),
             points: points.collect(),
             stocks: stocks
                 .map(|(point, stock)| (*point, stock.charged, stock.green))

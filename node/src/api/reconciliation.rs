@@ -1,14 +1,13 @@
 //! The reconciliation of closed and drafted months.
 
-use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::{fs, io};
 
 use axum::Json;
 use axum::extract::{RawQuery, State};
-use wattle_checks::reconciliation::{closed, drafted};
+use wattle_checks::reconciliation::{Accounts, closed};
 use wattle_client::api::ReconciliationResponse;
-use wattle_formats::books::{MonthTotals, Reconciliation, ResaleLimit, SolarAccount};
+use wattle_formats::books::{MonthTotals, Reconciliation, ResaleLimit};
 use wattle_formats::saved_text;
 use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
 use wattle_office::Park;
@@ -125,24 +124,15 @@ pub(super) fn settings(api: &Api) -> Result<Settings, Failure> {
         .map_err(|error| Failure::internal("read accounting.toml", &error))
 }
 
-/// The solar accounts of some months, if they are closed or the latest draft has all of them.
-pub(super) async fn solar_accounts(
+/// The accounts of some months, if they are closed or the latest draft has all of them.
+pub(super) async fn accounts(
     api: &Api,
     months: RangeInclusive<LocalMonth>,
-) -> Result<BTreeMap<LocalMonth, SolarAccount>, Failure> {
+) -> Result<Accounts, Failure> {
     let drafts = draft::latest_months(api).await?;
     with_park_books(api, move |books, state| {
-        let mut all = closed(books, state, |it| months.contains(&it));
-        let whole = drafts.partition_point(|it| it.is_complete && it.month <= *months.end());
-        if drafts[..whole]
-            .last()
-            .is_some_and(|it| months.contains(&it.month))
-        {
-            all.extend(drafted(books, state, &drafts[..whole]));
-        }
-        all.into_iter()
-            .filter_map(|it| Some((it.month, it.solar?)))
-            .collect()
+        let whole = &drafts[..drafts.partition_point(|it| it.is_complete)];
+        Accounts::new(books, state, whole, months)
     })
     .await
 }

@@ -7,6 +7,7 @@ use tr::tr;
 use wattle_formats::books::{Observed, narrow};
 use wattle_market::interval::LocalMonth;
 use wattle_reports::reconciliation::margin_text;
+use wattle_reports::solar::unknown_months_text;
 use wattle_reports::usage::month_name;
 use wattle_reports::year::{Year, YearMonth};
 use wattle_words::shown;
@@ -62,6 +63,7 @@ pub fn page(year: &Year, years: RangeInclusive<u32>, today: &Today) -> Content {
         (ui::heading(&title, &periods(year), choices))
         (zero_carbon::card(year, next_steps(year.year)))
         div.stats.year { (money(year, today)) (energy(year)) }
+        @if let Some(text) = unknown_months_text(&year.unknown_months()) { p.soft { (text) } }
         section { ul.rows { @for one in &attention { (counter(one)) } } }
         @if year.months.is_empty() {
             section { (ui::empty(Icon::Chart, &tr!("Nothing is settled in this period."))) }
@@ -145,6 +147,7 @@ fn energy(year: &Year) -> Markup {
         (figure(Icon::Bolt, "grid", tr!("Consumption"), YearMonth::used))
         (figure(Icon::Sun, "sun", tr!("Solar generation"), YearMonth::generated))
         (figure(Icon::Park, "park", tr!("Solar used in the park"), YearMonth::solar_used))
+        (figure(Icon::Grid, "grid", tr!("Import from the grid"), |it| it.figures.imported))
         (co2_stat(year.energy(|it| it.co2_ug), &note))
     }
 }
@@ -199,7 +202,9 @@ fn months(year: &Year) -> Markup {
             (tr!(
                 "Amounts are in CNY and include VAT and notes. The margin is what the landlord \
                  keeps, so its own points are neither income nor cost. The CO₂ is that of grid \
-                 electricity alone. ≈ marks an estimate, and – what is not known yet."
+                 electricity alone. The import includes what the park's lines lose, and the \
+                 consumption what its batteries lose. ≈ marks an estimate, and – what is not known \
+                 yet."
             ))
             @if is_over { " " a href=(receivables) { (tr!("Receivables at the year's end")) } }
         }
@@ -232,7 +237,7 @@ fn energy_chart(year: &Year) -> Markup {
     let values = |of: fn(&YearMonth) -> Observed<i128>| {
         Vec::from_iter(year.months.iter().map(|it| of(it).value().map(narrow)))
     };
-    let grid = values(|it| it.used() + it.solar_used().map(|solar| -solar));
+    let grid = values(|it| it.figures.imported);
     let plot = Plot::new(title.clone(), Unit::Energy, slots(year))
         .with(Series::bars(
             "sun",

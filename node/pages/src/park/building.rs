@@ -95,23 +95,8 @@ impl Scale {
         }
     }
 
-    pub(super) fn is_from_bills(&self) -> bool {
+    pub(super) fn is_month(&self) -> bool {
         matches!(self.period, Some(FlowPeriod::Month(_)))
-    }
-
-    /// Bills show only what a tenant sold and bought.
-    pub(super) fn solar_label(&self) -> String {
-        match self.period {
-            Some(FlowPeriod::Month(_)) => tr!("Surplus solar"),
-            _ => tr!("Solar"),
-        }
-    }
-
-    pub(super) fn use_label(&self) -> String {
-        match self.period {
-            Some(FlowPeriod::Month(_)) => tr!("Bought"),
-            _ => tr!("Load"),
-        }
     }
 
     /// A vertical line with an arrow from one height to another. It has none without energy.
@@ -191,8 +176,8 @@ impl Site<'_> {
                 _ => Some(tr!("Discharging")),
             };
             let battery = battery.map(|label| format!("{label} {}", scale.text(flows.battery)));
-            let solar = format!("{} {}", scale.solar_label(), scale.text(flows.solar));
-            let used = format!("{} {}", scale.use_label(), scale.text(flows.used));
+            let solar = format!("{} {}", tr!("Solar"), scale.text(flows.solar));
+            let used = format!("{} {}", tr!("Load"), scale.text(flows.used));
             ((flows.solar.0 != 0).then_some(solar), used, battery)
         });
         let spoken = inside.iter().flat_map(|(solar, used, battery)| {

@@ -41,7 +41,9 @@ pub(super) fn targets(ratios: [Ratio; 3], year: Option<&Year>) -> Markup {
 
 fn target(label: &str, ratio: Ratio, is_measured: bool) -> Markup {
     let [width, mark] = [ratio.value, ratio.target].map(|it| format!("{}%", shown::fixed(it, 2)));
-    let (color, verdict) = if ratio.is_met() {
+    let (color, verdict) = if !is_measured {
+        ("grid", badge(Tone::Neutral, &tr!("Only estimated")))
+    } else if ratio.is_met() {
         ("park", badge(Tone::Neutral, &tr!("Within it so far")))
     } else {
         ("sun", badge(Tone::Warn, &tr!("Outside it so far")))

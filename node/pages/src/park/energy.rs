@@ -37,7 +37,11 @@ pub(super) fn period(day: &ParkDay, today: DeliveryInterval, offset: i16) -> Str
 pub(super) fn figures(day: &ParkDay) -> Markup {
     let sums @ [solar, traded, savings, avoided] =
         [day.solar(), day.traded(), day.savings(), day.avoided_ug()];
+    let has_estimates = day.intervals.values().any(|it| it.is_estimate);
     let figure = |(icon, color), label: String, sum: Sum, (scale, unit): (i128, &str), note| {
+        if sum.value == Some(0) && has_estimates {
+            return stat(icon, color, &label, "–", "", &tr!("Not measured"));
+        }
         let Some(value) = sum.value else {
             return stat(icon, color, &label, "–", "", &tr!("Withheld for privacy"));
         };
@@ -95,11 +99,6 @@ pub(super) fn figures(day: &ParkDay) -> Markup {
                 ))
             }
         }
-        @if solar.value == Some(0) && day.intervals.values().any(|it| it.is_estimate) {
-            p.soft.disclosure {
-                (tr!("Generation without readings counts as zero until the month is closed."))
-            }
-        }
         @if sums.iter().any(|sum| sum.is_partial) {
             p.soft.disclosure {
                 (tr!("Some totals are withheld because they would reveal a tenant's meter."))
@@ -152,18 +151,19 @@ pub(super) fn billed_month(month: LocalMonth, totals: ParkTotals, year: Option<&
             "kWh",
             "",
         ),
+        None if totals.is_incomplete => html! {},
         None => stat(icon, color, &label, "–", "", &tr!("Withheld for privacy")),
     };
 
     html! {
         h2 { (tr!("{}, the last closed month", month_name(month))) }
         div.stats id="billed-month" {
-            (energy(Icon::Bolt, "grid", tr!("Bought by tenants"), totals.used))
-            (energy(Icon::Sun, "sun", tr!("Sold by tenants"), totals.solar))
-            (energy(Icon::Trade, "sold", tr!("Local trades"), totals.shared))
+            (energy(Icon::Bolt, "grid", tr!("Consumption"), totals.used))
+            (energy(Icon::Sun, "sun", tr!("Solar generation"), totals.solar))
+            (energy(Icon::Grid, "grid", tr!("Import from the grid"), totals.grid))
             @if let Some(own) = own { (co2_stat(own.co2_ug, "")) }
         }
-        p.soft.disclosure { (tr!("No meter has reported today, so today's energy is not known.")) }
+        @if totals.is_estimated { (badge(Tone::Neutral, &tr!("Includes estimates"))) }
     }
 }
 

@@ -151,13 +151,12 @@ fn sources(totals: ParkTotals, traded: Option<(String, WattHours)>, scale: &Scal
     };
     let grid = match totals.grid.map(|it| it.0) {
         None | Some(0) => tr!("Grid"),
-        Some(1..) if scale.is_from_bills() => tr!("Bought less sold"),
         Some(..0) => tr!("To the grid"),
         Some(1..) => tr!("From the grid"),
     };
     let sources = [
         ("park", Icon::Trade, sharing, shared),
-        ("sun", Icon::Sun, scale.solar_label(), totals.solar),
+        ("sun", Icon::Sun, tr!("Solar"), totals.solar),
         ("grid", Icon::Grid, grid, totals.grid),
     ];
     html! { div.sources { @for (color, symbol, label, energy) in sources { p.(color) {
@@ -184,12 +183,12 @@ fn balance(flows: &ParkFlows, scale: &Scale) -> String {
         ..
     } = flows.totals;
     let terms = [
-        (scale.solar_label(), solar),
+        (tr!("Solar"), solar),
         (tr!("Batteries"), battery),
         (tr!("Grid"), grid),
     ];
     let Some(used) = used.filter(|_| terms.iter().all(|(_, it)| it.is_some())) else {
-        let all = terms.into_iter().chain([(scale.use_label(), used)]);
+        let all = terms.into_iter().chain([(tr!("Load"), used)]);
         let withheld = all.filter(|(_, it)| it.is_none()).map(|(label, _)| label);
         let withheld = Vec::from_iter(withheld).join(&tr!(", "));
         return if let Some(least) = flows.totals.reported_use.filter(|_| used.is_none()) {
@@ -207,6 +206,11 @@ fn balance(flows: &ParkFlows, scale: &Scale) -> String {
             )
         };
     };
+    // A month's import is no net figure, and includes the lines' losses.
+    if scale.is_month() {
+        return String::new();
+    }
+
     let mut sum = String::new();
     for (label, energy) in terms {
         let energy = energy.unwrap_or(WattHours::ZERO);
@@ -218,7 +222,7 @@ fn balance(flows: &ParkFlows, scale: &Scale) -> String {
         };
         sum += &format!("{sign}{label} {}", scale.text(energy));
     }
-    tr!("{0} = {1} {2}.", sum, scale.use_label(), scale.text(used))
+    tr!("{0} = {1} {2}.", sum, tr!("Load"), scale.text(used))
 }
 
 /// The latest checkpoint's signatures, and the operator's warnings.

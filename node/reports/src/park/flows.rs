@@ -3,7 +3,6 @@
 use std::iter::Sum;
 use std::ops::AddAssign;
 
-use wattle_formats::bill::{Bill, LineKind};
 use wattle_formats::books::{Energy, narrow};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::BuildingId;
@@ -13,8 +12,6 @@ use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
 use super::ParkDay;
-use super::disclosure::publishable;
-use crate::trading::TradedEnergy;
 
 /// The energy of some metering points. What comes in equals what goes out.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -72,40 +69,8 @@ impl Flows {
         Flows::measured(solar, battery, used).trading(bought, sold)
     }
 
-    /// The flows on a bill, which records only the energy that crossed the tenant's connection.
-    /// Sales are reported as `solar`, and purchases as `used`.
-    pub fn billed(bill: &Bill) -> Flows {
-        let traded = TradedEnergy::of(
-            bill.lines
-                .iter()
-                .map(|it| (it.kind, it.energy.0.into(), it.amount.0.into())),
-        );
-        let energy = |value| WattHours(narrow(value));
-        Flows::measured(
-            energy(traded.sold + traded.to_grid),
-            WattHours::ZERO,
-            energy(traded.bought + traded.from_grid),
-        )
-        .trading(energy(traded.bought), energy(traded.sold))
-    }
-
-    /// Lets billed flows show the solar energy that stayed in the park without a trade. The sellers
-    /// and the buyers share it in proportion to what their bills assign to the grid.
-    pub fn share_resold(bills: &mut [Flows], resold: WattHours) {
-        let side = |of: fn(&Flows) -> i64| -> Vec<(usize, WattHours)> {
-            bills
-                .iter()
-                .map(|it| WattHours(of(it).max(0)))
-                .enumerate()
-                .collect()
-        };
-        let needs = side(|it| it.used.0 - it.from_neighbors.0);
-        let surpluses = side(|it| it.solar.0 - it.to_neighbors.0);
-        Flows::exchange(bills, &needs, &surpluses, resold);
-    }
-
     /// Moves up to `most` from the grid to the neighbors.
-    fn exchange(
+    pub(crate) fn exchange(
         points: &mut [Flows],
         needs: &[(usize, WattHours)],
         surpluses: &[(usize, WattHours)],
@@ -123,7 +88,7 @@ impl Flows {
         }
     }
 
-    fn trading(self, from_neighbors: WattHours, to_neighbors: WattHours) -> Flows {
+    pub(crate) fn trading(self, from_neighbors: WattHours, to_neighbors: WattHours) -> Flows {
         Flows {
             from_neighbors,
             to_neighbors,
@@ -176,6 +141,8 @@ pub struct ParkTotals {
     pub is_incomplete: bool,
     /// The consumption of the meters that did report, if others did not.
     pub reported_use: Option<WattHours>,
+    /// Whether a month's generation or import is an estimate.
+    pub is_estimated: bool,
 }
 
 impl ParkTotals {
@@ -187,9 +154,7 @@ impl ParkTotals {
             grid: Some(WattHours(all.used.0 - all.solar.0 - all.battery.0)),
             used: Some(all.used),
             shared: Some(all.from_neighbors),
-            is_rounded: false,
-            is_incomplete: false,
-            reported_use: None,
+            ..ParkTotals::default()
         }
     }
 
@@ -211,8 +176,7 @@ impl ParkTotals {
             used: rounded(self.used),
             shared: rounded(self.shared.or(self.used.and(all.shared))),
             is_rounded: true,
-            is_incomplete: false,
-            reported_use: None,
+            ..ParkTotals::default()
         }
     }
 
@@ -231,36 +195,7 @@ impl ParkTotals {
             grid: sum(|it| it.grid),
             used: sum(|it| it.load),
             shared: sum(|it| Some(it.market + it.contracts?)),
-            is_rounded: false,
-            is_incomplete: false,
-            reported_use: None,
-        }
-    }
-
-    /// The public totals of a month's bills, one for each tenant.
-    pub fn of_bills(bills: &[Bill]) -> ParkTotals {
-        let tenants = Vec::from_iter(bills.iter().map(Flows::billed));
-        let all = ParkTotals::of(tenants.iter().sum());
-        let rows = tenants.iter().map(|it| [it.used.0, it.solar.0]);
-        let [used, solar] = publishable(&Vec::from_iter(rows));
-        // The volumes of the pool and the auctions are public, but a contract's deliveries are not.
-        let contracts = bills.iter().map(|bill| {
-            let energy = |kind| bill.lines.iter().filter(move |it| it.kind == kind);
-            [LineKind::SupplySold, LineKind::SupplyBought]
-                .map(|kind| energy(kind).map(|it| it.energy.0).sum::<i64>())
-        });
-        let contracts = Vec::from_iter(contracts);
-        let is_safe =
-            |side: usize| publishable(&Vec::from_iter(contracts.iter().map(|it| [it[side]])))[0];
-        ParkTotals {
-            solar: all.solar.filter(|_| solar),
-            battery: all.battery,
-            grid: all.grid.filter(|_| used && solar),
-            used: all.used.filter(|_| used),
-            shared: all.shared.filter(|_| is_safe(0) && is_safe(1)),
-            is_rounded: false,
-            is_incomplete: false,
-            reported_use: None,
+            ..ParkTotals::default()
         }
     }
 }
@@ -273,7 +208,7 @@ pub enum FlowPeriod {
     Live(DeliveryInterval),
     /// A day's first and last settled interval.
     Day(DeliveryInterval, DeliveryInterval),
-    /// The last billed month, with [`Flows::billed`].
+    /// The last closed month, whose totals have the import in place of the exchange.
     Month(LocalMonth),
 }
 
@@ -303,8 +238,6 @@ impl ParkFlows {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use wattle_formats::bill::BillLine;
-    use wattle_formats::registration::ParticipantId;
 
     #[test]
     fn surpluses_supply_neighbors_in_proportion_and_the_grid_takes_the_rest() {
@@ -321,41 +254,5 @@ mod tests {
         Flows::share(&mut points);
         let traded = points.map(|it| [it.to_neighbors.0, it.from_neighbors.0, it.grid.0]);
         assert_eq!(traded, [[20, 0, -80], [10, 0, -40], [0, 30, 0]]);
-    }
-
-    fn bill(lines: &[(LineKind, i64)]) -> Bill {
-        let line = |&(kind, energy): &(LineKind, i64)| BillLine {
-            kind,
-            price: None,
-            energy: WattHours(energy),
-            amount: Default::default(),
-        };
-        Bill {
-            month: LocalMonth::of(DeliveryInterval(2_000_000), 480),
-            participant: ParticipantId(1),
-            lines: lines.iter().map(line).collect(),
-            purchases: Default::default(),
-            fees: Default::default(),
-            sales: Default::default(),
-            total: Default::default(),
-            to_residue: Default::default(),
-        }
-    }
-
-    #[test]
-    fn public_monthly_totals_withhold_a_sole_producers_output_and_contracts() {
-        use LineKind::*;
-        let month = |sold, bought| {
-            let buyer = bill(&[(GridEnergy, 100), (bought, 10), (Wheeling, 10)]);
-            let roof = bill(&[(sold, 30), (FeedIn, 7)]);
-            ParkTotals::of_bills(&[buyer.clone(), buyer.clone(), buyer, roof])
-        };
-        let pooled = month(PoolSold, PoolBought);
-        assert_eq!(
-            (pooled.used, pooled.shared),
-            (Some(WattHours(330)), Some(WattHours(30)))
-        );
-        assert_eq!((pooled.solar, pooled.grid), (None, None));
-        assert_eq!(month(SupplySold, SupplyBought).shared, None);
     }
 }

@@ -49,10 +49,6 @@ pub fn notice(month: &Reconciliation, park_name: &str) -> Document {
             tr!("Price charged, CNY/kWh"),
             prices.charged.map(shown::average),
         ),
-        (
-            tr!("Markup"),
-            prices.markup_bp.map(|it| shown::percent(i128::from(it))),
-        ),
     ];
     let figures = figures.map(|(label, it)| (label, it.unwrap_or_else(|| tr!("unknown"))));
     document.push(Block::Figures(figures.into()));

@@ -1,22 +1,22 @@
 //! Chooses the flows for the picture of the park, and decides who sees which of them.
 
 use wattle_client::api::Registry;
-use wattle_formats::bill::Bill;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::BuildingId;
 use wattle_ordered::{Map, Set};
 use wattle_pages::frame::Viewer;
 use wattle_pages::park::Flow;
 use wattle_reports::park::flows::{FlowPeriod, Flows, ParkFlows, ParkTotals};
+use wattle_reports::park::month::MonthFlows;
 use wattle_reports::park::{Audience, ParkDay};
 
 use super::flow::IntervalEnergy;
 use super::today::Today;
-use crate::api::Api;
+use crate::api::books::with_park_books;
 use crate::api::failure::Failure;
 use crate::api::months::accounts;
-use crate::api::reconciliation::solar_accounts;
+use crate::api::{Api, green, reconciliation, year};
 
 /// A period's flows with every building's figures, which must pass through
 /// [`UnredactedFlows::seen_by`].
@@ -79,32 +79,39 @@ impl UnredactedFlows {
         matches!(self.period, FlowPeriod::Live(at) if at >= oldest)
     }
 
-    /// The last billed month, if there is one.
-    async fn billed(api: &Api, registry: &Registry) -> Result<Option<UnredactedFlows>, Failure> {
+    /// The month that ends with `last`, unless it has no account or is not traced yet.
+    async fn closed(
+        api: &Api,
+        registry: &Registry,
+        last: DeliveryInterval,
+    ) -> Result<Option<UnredactedFlows>, Failure> {
+        let offset = api.genesis.body().utc_offset_minutes;
+        let month = LocalMonth::of(last, offset);
         let ids = registry.participants.iter().map(|it| it.id).collect();
         let latest = accounts(api, ids).await?.into_iter();
         let latest = latest.filter_map(|mut account| Some(account.invoices.pop()?.billing?.bill));
-        let mut bills: Vec<Bill> = latest.collect();
-        let Some(month) = bills.iter().map(|it| it.month).max() else {
+        let bills = Vec::from_iter(latest.filter(|it| it.month == month));
+        if bills.is_empty() {
+            return Ok(None);
+        }
+
+        let traced = green::closed_month(api, last).await?;
+        let accounts = reconciliation::accounts(api, month..=month).await?;
+        let own = bills.clone();
+        let divided = with_park_books(api, move |books, _| {
+            let traced = traced?;
+            let figures = year::month(books, &accounts, &traced, 0, offset).figures;
+            let account = accounts.whole(month)?.solar.as_ref()?;
+            let changes = books.restatements(traced.range, offset);
+            Some(MonthFlows::new(&figures, account, &own, &changes))
+        });
+        let Some(divided) = divided.await? else {
             return Ok(None);
         };
-        bills.retain(|it| it.month == month);
-
-        let account = solar_accounts(api, month..=month).await?.remove(&month);
-        let mut flows = Vec::from_iter(bills.iter().map(Flows::billed));
-        Flows::share_resold(
-            &mut flows,
-            account.and_then(|it| it.resold).unwrap_or_default(),
-        );
-        let all = ParkTotals::of(flows.iter().sum());
-        let mut public = ParkTotals::of_bills(&bills);
-        if public.solar.and(public.shared).is_some() {
-            public.shared = all.shared;
-        }
 
         let mut buildings = Map::<BuildingId, Flows>::new();
         let mut undivided = Set::new();
-        for (bill, flows) in bills.iter().zip(flows) {
+        for (bill, flows) in bills.iter().zip(divided.tenants) {
             let own = buildings_of(registry, |tenant| tenant == bill.participant);
             match own.first().filter(|_| own.len() == 1) {
                 Some(building) => *buildings.entry(*building).or_default() += flows,
@@ -116,8 +123,8 @@ impl UnredactedFlows {
         Ok(Some(UnredactedFlows {
             published: None,
             period: FlowPeriod::Month(month),
-            public,
-            all,
+            public: divided.public,
+            all: divided.all,
             buildings,
         }))
     }
@@ -154,21 +161,27 @@ fn buildings_of(registry: &Registry, is_wanted: impl Fn(ParticipantId) -> bool) 
         .collect()
 }
 
-/// The picture of the last billed month, which changes only when another month closes.
+/// The picture of the last closed month, which only a close or the office changes.
 #[derive(Default)]
-pub(super) struct BilledMonth(Option<(Option<DeliveryInterval>, Option<UnredactedFlows>)>);
+pub(super) struct BilledMonth(Option<((DeliveryInterval, u64), UnredactedFlows)>);
 
 impl BilledMonth {
-    /// `open` identifies the first month that is not closed.
+    /// `open` is the start of the first month that is not closed.
     pub(super) async fn picture(
         &mut self,
         api: &Api,
         registry: &Registry,
         open: Option<DeliveryInterval>,
     ) -> Result<Option<UnredactedFlows>, Failure> {
-        if self.0.as_ref().is_none_or(|(cached, _)| *cached != open) {
-            self.0 = Some((open, UnredactedFlows::billed(api, registry).await?));
+        let Some(open) = open else {
+            return Ok(None);
+        };
+
+        let version = (open, api.ask(|view| view.index.office_changed()).await?);
+        if self.0.as_ref().is_none_or(|(cached, _)| *cached != version) {
+            let picture = UnredactedFlows::closed(api, registry, open.minus(1)).await?;
+            self.0 = picture.map(|it| (version, it));
         }
-        Ok(self.0.as_ref().and_then(|(_, picture)| picture.clone()))
+        Ok(self.0.as_ref().map(|(_, picture)| picture.clone()))
     }
 }

@@ -42,7 +42,14 @@ pub(super) async fn page(
     let wanted = fields.get("year").map_or(Some(usual), |it| it.parse().ok());
     let wanted = wanted.filter(|it| years.contains(it));
 
-    let Some(year) = year::with_money(&api, wanted.ok_or_else(not_found)?, &registry).await? else {
+    let Some(year) = year::collect(
+        &api,
+        wanted.ok_or_else(not_found)?,
+        &registry,
+        year::OWN_PAGE_WAIT,
+    )
+    .await?
+    else {
         return Ok(render_page(&api, &asked, Part::Mine, view::pending));
     };
     if let Some(format) = fields.get("file") {
