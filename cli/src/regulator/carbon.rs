@@ -37,5 +37,7 @@ pub(crate) fn run(
     let uses = GreenUse::of(&opening, None, period.0, period.1)?;
     let intervals = (args.year.is_some() || args.month.is_some()).then(|| to.0 - from.0 + 1);
     let report = Carbon::new(basis, &uses, intervals, set);
-    output.report(&report.ok_or_else(nothing_settled)?, args.format)
+    let mut report = report.ok_or_else(nothing_settled)?;
+    report.add_accounts(&opening, export.ledger())?;
+    output.report(&report, args.format)
 }

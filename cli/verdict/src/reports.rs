@@ -12,9 +12,11 @@ mod usage;
 use serde::Serialize;
 use tr::tr;
 use wattle_analysis::opening::Opening;
+use wattle_checks::reconciliation::Accounts;
 use wattle_formats::export::{EntriesError, Source};
 use wattle_formats::hash::Hash;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_state::ledger::Ledger;
 use wattle_verify::Verified;
 use wattle_verify::coverage::Coverage;
 use wattle_words::document::{Block, Document};
@@ -32,6 +34,28 @@ pub const OPEN_END: DeliveryInterval = DeliveryInterval(u64::MAX);
 /// The warning on everything that was read with `--trust`.
 pub fn not_verified() -> String {
     tr!("NOT VERIFIED: --trust skips verification, so these figures may be fabricated.")
+}
+
+/// The accounts of the months in a period. Without a verified `ledger`, only closed months have
+/// one, and only main meters that were read at a month's ends count.
+fn accounts(
+    opening: &Opening<'_>,
+    ledger: Option<&Ledger>,
+    period: [DeliveryInterval; 2],
+) -> Result<Accounts, EntriesError> {
+    let offset = opening.ledger.genesis().body().utc_offset_minutes;
+    let [first, last] = period.map(|at| LocalMonth::of(at, offset));
+    let state = ledger.unwrap_or(&opening.ledger).state();
+    let books = opening.books()?;
+    let mut accounts = Accounts::new(&books, state, opening.drafted_months(), first..=last);
+
+    // A cut can start within a month, of which a report then covers only a part.
+    let start = opening.complete_from().settlements;
+    let mut cut = books.closes().filter(|it| it.period.0 < start);
+    if let Some(cut) = cut.next().filter(|_| opening.ledger.size() > 1) {
+        accounts.months.retain(|it| it.month != cut.month);
+    }
+    Ok(accounts)
 }
 
 /// The identity of an export.

@@ -32,7 +32,7 @@ pub(super) fn run(args: &CarbonGreenArgs, output: &mut Output<'_>) -> Result<(),
     let origin = Origin::Export(Box::new(basis));
     let report = Green::new(origin, export.genesis.body(), &trace, (args.year, factors));
     let mut report = report.ok_or_else(nothing_settled)?;
-    report.reconcile(&export.directory, export.ledger())?;
+    report.add_accounts(&opening, export.ledger())?;
     output.report(&report, args.format)?;
     let failures = report.failures(args.max_estimated);
     if !args.check || failures.is_empty() {

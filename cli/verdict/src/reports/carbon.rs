@@ -2,13 +2,17 @@
 
 use std::io::{self, Write};
 use tr::tr;
-use wattle_formats::books::{AwaitedReadings, Observed, View, Withheld};
+use wattle_formats::books::{AwaitedReadings, Observed, ParkFigures, View, Withheld};
 use wattle_ordered::{Map, Set};
 
 use serde::Serialize;
 use wattle_analysis::green_use::{GreenUse, OtherCertificates, Use};
+use wattle_analysis::opening::Opening;
+use wattle_checks::reconciliation::Accounts;
+use wattle_formats::export::EntriesError;
 use wattle_formats::registration::{CarbonFactor, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
+use wattle_state::ledger::Ledger;
 use wattle_words::document::{Block, Document, Report};
 use wattle_words::language::translated;
 use wattle_words::table::Table;
@@ -16,7 +20,7 @@ use wattle_words::{csv, moment, shown, view};
 
 use super::factors::{FactorSet, Weight};
 use super::usage::RestatedUse;
-use super::{Basis, observed};
+use super::{Basis, accounts, observed};
 use crate::figures;
 
 /// The scope statement, included in every output.
@@ -64,6 +68,8 @@ pub struct Carbon<'a> {
     withheld: Option<Withheld>,
     #[serde(skip_serializing_if = "Option::is_none")]
     park_weight: Option<Weight>,
+    #[serde(skip)]
+    uses: &'a GreenUse,
 }
 
 /// A factor and the first interval of its use.
@@ -104,6 +110,10 @@ impl<'a> Carbon<'a> {
             sums.entry(owner).or_default().sums += of;
             counted.insert(interval);
         }
+        for (point, own) in uses.uncertified_own_use().filter(|it| it.1 > 0) {
+            let owner = uses.owners.get(&point).copied().unwrap_or_default();
+            sums.entry(owner).or_default().sums.own += own;
+        }
         for (change, added) in uses.restatements() {
             sums.entry(change.participant)
                 .or_default()
@@ -126,11 +136,11 @@ impl<'a> Carbon<'a> {
             elsewhere: uses.elsewhere.get(&id).copied().unwrap_or_default(),
         };
         let since = |(from, factor)| FactorSince { from, factor };
-        let [grid_import_wh, grid_co2_ug] = uses.grid_import(set.as_ref().map(|it| it.location_mg));
-        Some(Carbon {
+        let mut report = Carbon {
             basis,
-            grid_import_wh,
-            grid_co2_ug,
+            grid_import_wh: Observed::Unknown,
+            grid_co2_ug: Observed::Unknown,
+            uses,
             awaited: uses.missing_readings.as_ref(),
             first_interval: first,
             last_interval: last,
@@ -145,7 +155,38 @@ impl<'a> Carbon<'a> {
             withheld: park.withheld,
             park_weight: set.as_ref().map(|set| set.weigh(&park.sums)),
             factor_set: set,
-        })
+        };
+        report.sum_months(&Accounts::default());
+        Some(report)
+    }
+
+    /// Takes each whole month's import from its account.
+    ///
+    /// # Errors
+    /// If the export cannot be read.
+    pub fn add_accounts(
+        &mut self,
+        opening: &Opening<'_>,
+        ledger: Option<&Ledger>,
+    ) -> Result<(), EntriesError> {
+        let period = [self.first_interval, self.last_interval];
+        self.sum_months(&accounts(opening, ledger, period)?);
+        Ok(())
+    }
+
+    fn sum_months(&mut self, accounts: &Accounts) {
+        let months = self.uses.imports.iter().map(|&(month, import, factor)| {
+            if accounts.is_whole(month) {
+                accounts.figures(month, Observed::Unknown, Some(factor))
+            } else {
+                ParkFigures::of_import(import, factor)
+            }
+        });
+        let mut sum: ParkFigures = months.sum();
+        if let Some(set) = &self.factor_set {
+            sum = sum.at_factor(Some(set.location_mg.into()));
+        }
+        (self.grid_import_wh, self.grid_co2_ug) = (sum.imported, sum.co2_ug);
     }
 
     fn add_park(&self, document: &mut Document) {

@@ -6,9 +6,7 @@ pub mod indicator;
 use serde::{Serialize, Serializer};
 use tr::tr;
 use wattle_analysis::green_trace::{Declared, GreenTrace, ParkUse, PointUse};
-use wattle_formats::books::{
-    AwaitedReadings, Observed, Reconciliation, Restatement, SolarAccount, View, Withheld,
-};
+use wattle_formats::books::{AwaitedReadings, Observed, Restatement, View, Withheld};
 use wattle_formats::genesis::GenesisBody;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::trace::TraceTerms;
@@ -20,13 +18,14 @@ use wattle_words::shown::{self, share};
 use wattle_words::view;
 
 use super::factors::FactorSet;
-use super::{Basis, observed};
+use super::{Basis, accounts, observed};
 use indicator::Figure;
 use wattle_analysis::opening::Opening;
-use wattle_checks::reconciliation;
-use wattle_formats::export::{EntriesError, Source};
+use wattle_checks::reconciliation::Accounts;
+use wattle_formats::export::EntriesError;
 use wattle_reports::footprint::Footprint;
 use wattle_reports::reconciliation::ReconciliationReport;
+use wattle_reports::solar::unknown_months_text;
 use wattle_reports::zero_carbon::{COAL_EQUIVALENT, ZeroCarbonGap};
 use wattle_state::ledger::Ledger;
 
@@ -170,7 +169,7 @@ pub struct Green {
     offset: i16,
     /// First and last settled interval that is counted.
     first_interval: DeliveryInterval,
-    last_interval: DeliveryInterval,
+    pub(crate) last_interval: DeliveryInterval,
     settled_intervals: u64,
     /// The number of those that await final settlement.
     provisional_intervals: u64,
@@ -270,9 +269,10 @@ impl Green {
         withheld.extend(
             trace
                 .withheld
-                .filter(|_| !is_unread(trace))
+                .filter(|_| !is_unread(trace) && trace.unknown_months.is_empty())
                 .map(view::reason),
         );
+        withheld.extend(unknown_months_text(&trace.unknown_months));
         withheld.extend(
             trace
                 .missing_readings
@@ -347,56 +347,22 @@ impl Green {
         self
     }
 
-    /// Compares the meters with the grid connection in each month of the report, and lets the
-    /// green energy follow the month's solar account. Unclosed months are drafted, which
-    /// costs as much as their final settlement.
+    /// Takes each whole month's totals from its account, and reports what contradicts them.
     ///
     /// # Errors
     /// If the export cannot be read.
-    pub fn reconcile(
+    pub fn add_accounts(
         &mut self,
-        source: &dyn Source,
+        opening: &Opening<'_>,
         ledger: Option<&Ledger>,
     ) -> Result<(), EntriesError> {
-        let [first, last] =
-            [self.first_interval, self.last_interval].map(|at| LocalMonth::of(at, self.offset));
-        let opening = Opening::read(source)?;
-        let is_wanted = |month| (first..=last).contains(&month);
-        let books = opening.books()?;
-        // Without a verified state, only main meters that were read at the month's ends count.
-        let state = ledger.unwrap_or(&opening.ledger).state();
-        let mut months = reconciliation::closed(&books, state, is_wanted);
-        let mut periods = Map::from_iter(books.closes().map(|it| (it.month, it.period)));
-        if ledger.is_some() && state.oldest_open_month().is_some_and(|open| open <= last) {
-            let draft = state.clone().into_draft();
-            months.extend(reconciliation::drafted(&books, state, &draft.months));
-            periods.extend(
-                draft
-                    .months
-                    .iter()
-                    .filter(|it| it.is_complete)
-                    .map(|it| (it.month, (it.first, it.last))),
-            );
-        }
-        // Nothing is settled before the first point, so a park's first month may start later.
-        let start = state
-            .registry
-            .points()
-            .iter()
-            .map(|(_, it)| it.from)
-            .min()
-            .unwrap_or_default();
-        let is_covered = |(from, to): &(DeliveryInterval, DeliveryInterval)| {
-            self.first_interval <= start.max(*from) && *to <= self.last_interval
-        };
-        let covered = months
-            .iter()
-            .filter(|it| periods.get(&it.month).is_some_and(is_covered));
-        self.follow_accounts(&Vec::from_iter(covered));
+        let accounts = accounts(opening, ledger, [self.first_interval, self.last_interval])?;
+        self.follow_accounts(&accounts);
 
+        let state = ledger.unwrap_or(&opening.ledger).state();
         let participants = state.registry.participants().iter();
         let names = Vec::from_iter(participants.map(|(id, it)| (*id, it.name.as_str())));
-        for month in months.iter().filter(|it| is_wanted(it.month)) {
+        for month in &accounts.months {
             if month.has_failure_against_green() {
                 self.green_share = Observed::new(self.green_share.value(), false);
             }
@@ -421,23 +387,16 @@ impl Green {
                 }));
         }
         if !self.contradictions.is_empty() {
-            self.figures
-                .iter_mut()
-                .for_each(|it| it.is_met = it.is_met.filter(|is_met| !is_met));
+            self.figures.iter_mut().for_each(Figure::withdraw_pass);
         }
         Ok(())
     }
 
-    /// Builds the report again, with the exports of some whole months.
-    fn follow_accounts(&mut self, months: &[&Reconciliation]) {
+    /// Builds the report again, with the months' figures.
+    fn follow_accounts(&mut self, accounts: &Accounts) {
         let (park, mut trace, year, factors) = (*self.inputs).clone();
-        let mut has_changed = false;
-        for (month, account) in months
-            .iter()
-            .filter_map(|it| Some((it.month, it.solar.clone().or_else(|| export_alone(it))?)))
-        {
-            has_changed |= trace.follow_account(month, &account);
-        }
+        let traced = trace.park;
+        let sum = trace.divide_months(|month, traced| accounts.figures(month, traced, None));
 
         let unused = Origin::Node {
             verified: false,
@@ -447,6 +406,9 @@ impl Green {
         let origin = std::mem::replace(&mut self.origin, unused);
         *self = Green::new(origin, &park, &trace, (year, factors))
             .expect("the same intervals are settled");
+        self.green_share = Observed::new(self.green_share.value(), sum.green.is_measured());
+        let has_changed =
+            trace.park.exported != traced.exported && trace.park.green != traced.green;
         self.metered_export = has_changed.then_some(trace.park.exported);
     }
 
@@ -547,7 +509,7 @@ fn figures(trace: &GreenTrace, curtailed: Option<i128>, year: u32) -> Vec<Figure
     let ratio =
         |name, part, whole| Figure::new(name, year, share(part, whole).filter(|_| is_known));
     let available = park.generated + curtailed.unwrap_or_default();
-    vec![
+    let mut all = vec![
         ratio("self_use_of_generation", park.green, available).upper_bound(curtailed.is_none()),
         ratio("self_use_of_use", park.green, park.used),
         ratio("export_of_generation", park.exported, available).upper_bound(curtailed.is_none()),
@@ -557,7 +519,14 @@ fn figures(trace: &GreenTrace, curtailed: Option<i128>, year: u32) -> Vec<Figure
             Some(park.exchange_w).filter(|_| !is_unread(trace)),
         )
         .limited_to(trace.connected_w),
-    ]
+    ];
+
+    // The hours of a hand-read point are estimates alone, and cannot show that a limit is met.
+    let mut points = trace.points.values();
+    if points.any(|it| 2 * it.not_measured > trace.intervals) {
+        all.iter_mut().for_each(Figure::withdraw_pass);
+    }
+    all
 }
 
 /// A company's non-fossil share of energy, or `None` if it declared nothing.
@@ -610,14 +579,6 @@ fn settings(
     let later = trace.settings.range(first.next()..=last.max(first.next()));
     let later = later.filter(|(from, _)| **from <= last).map(since);
     [before].into_iter().chain(later).collect()
-}
-
-/// A month before the billing rules has no solar account, but can have a measured export.
-fn export_alone(month: &Reconciliation) -> Option<SolarAccount> {
-    let mut account = SolarAccount::default();
-    account.total.exported = Observed::Measured(month.energy.exported?);
-    account.is_export_from_grid = true;
-    Some(account)
 }
 
 #[cfg(test)]

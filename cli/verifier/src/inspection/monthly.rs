@@ -175,13 +175,15 @@ impl Inspection {
                 let origin = Origin::Export(Box::new(basis()?));
                 let report = Green::new(origin, ledger.genesis().body(), &trace, (None, None));
                 let mut report = report.ok_or_else(missing)?;
-                report.reconcile(source, Some(ledger))?;
+                report.add_accounts(&opening, Some(ledger))?;
                 report.document()
             }
             Kind::Carbon => {
                 let uses = GreenUse::of(&opening, None, period.0, period.1)?;
                 let report = Carbon::new(basis()?, &uses, Some(to.0 - from.0 + 1), None);
-                report.ok_or_else(missing)?.document()
+                let mut report = report.ok_or_else(missing)?;
+                report.add_accounts(&opening, Some(ledger))?;
+                report.document()
             }
             Kind::Surveillance => {
                 if from < verified.report.summary.complete_from.orders {

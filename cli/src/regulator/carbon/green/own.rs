@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tr::tr;
-use wattle_analysis::green_trace::{GreenTrace, ParkUse, PointUse};
-use wattle_client::api::{GreenMonth, GreenPark};
+use wattle_analysis::green_trace::GreenTrace;
+use wattle_client::api::GreenMonth;
 use wattle_market::interval::DeliveryInterval;
 use wattle_reports::footprint::Footprint;
 use wattle_reports::labels::extent_text;
@@ -109,35 +109,9 @@ fn add(trace: &mut GreenTrace, month: &GreenMonth) {
         return;
     }
     trace.estimated_lines += month.estimated_lines;
-    let GreenPark {
-        generated,
-        used,
-        green,
-        stored,
-        returned,
-        exported,
-        exchange_w,
-        ..
-    } = month.park;
-    let park: &mut ParkUse = &mut trace.park;
-    for (sum, more) in [
-        (&mut park.generated, generated),
-        (&mut park.used, used),
-        (&mut park.green, green),
-        (&mut park.stored, stored),
-        (&mut park.returned, returned),
-        (&mut park.exported, exported),
-    ] {
-        *sum += i128::from(more.0);
-    }
-    park.exchange_w = park.exchange_w.max(exchange_w.into());
+    trace.park += month.park.into();
     for of in &month.points {
-        let mut more = PointUse::default();
-        more.used = of.used.0.into();
-        more.green = of.green.0.into();
-        more.green_not_measured = of.green_not_measured.0.into();
-        more.not_measured = of.not_measured;
-        *trace.points.entry(of.point).or_default() += more;
+        *trace.points.entry(of.point).or_default() += (*of).into();
     }
     trace.restatements.extend(&month.restatements);
     trace.withheld = trace.withheld.max(month.withheld);

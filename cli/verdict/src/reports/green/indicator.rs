@@ -92,6 +92,11 @@ impl Figure {
         self.judged()
     }
 
+    /// Leaves a limit undetermined, unless it is missed.
+    pub(super) fn withdraw_pass(&mut self) {
+        self.is_met = self.is_met.filter(|is_met| !is_met);
+    }
+
     /// An upper bound can prove that a value is low, but never that it is high.
     fn judged(mut self) -> Figure {
         let is_exact = !self.is_upper_bound;
