@@ -20,7 +20,7 @@ use wattle_analysis::over_issued::OverIssued;
 use wattle_defaults::published::table_month;
 use wattle_formats::batch::SignedHeader;
 use wattle_formats::books::narrow;
-use wattle_formats::books::{Booking, Reconciliation};
+use wattle_formats::books::{Booking, Observed, ParkFigures, Reconciliation, Withheld};
 use wattle_formats::certificate::{CancelPurpose, CertificateFact};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::entry::Entry;
@@ -35,16 +35,18 @@ use wattle_formats::yearly::{Purchases, YearlyInput};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::points::Points;
 use wattle_market::trace::Stock;
+use wattle_market::units::WattHours;
 use wattle_state::State;
 use wattle_state::ledger::Ledger;
 use wattle_verify::collector::MonthCollector;
-use wattle_words::moment;
 
 use assets::Assets;
 use checks::{
     CHECKS, EXCESS, LATEST_MONTH, LatestMonth, MonthChecks, ParkChecks, ParkExcess, READ_MONTHS,
 };
-use figures::{Head, IMPORTS, Imports, Month, SUMMARY, Summary, Sums, pack, unpack};
+use figures::{
+    ACCOUNTS, Accounts, Head, IMPORTS, Imports, Month, SUMMARY, Summary, Sums, pack, unpack,
+};
 use month::{Line, OpenMonth, Rules};
 use readings::Punctuality;
 
@@ -180,6 +182,7 @@ impl Collector {
         months.retain(|month| month.sums.lines > 0);
         let mut changes = BTreeMap::<_, Vec<_>>::new();
         let mut imports = Imports::new();
+        let mut accounts = Accounts::default();
         for change in self
             .months
             .books
@@ -198,19 +201,18 @@ impl Collector {
             *sums += self.amendments.get(name).copied().unwrap_or_default();
             sums.reversed_wh = self.over_issued.within(*name..=*name);
             sums.restate(changes.get(name).map_or(&[], Vec::as_slice));
-            let period = moment::of_month(*name, self.rules.offset).unwrap_or_default();
-            imports.insert(
-                *name,
-                self.months.books.grid_import(period, self.rules.offset),
-            );
+
             let own = reconciled.iter().find(|it| it.month == *name);
-            if let Some(account) = own.and_then(|it| it.solar.as_ref()) {
-                let mut park = sums.park_use();
-                account.correct(&mut park, sums.estimated_lines > 0);
-                (sums.green_wh, sums.exported_wh) = (park.green, park.exported);
+            let figures = ParkFigures::of_month(own, Observed::Estimated(sums.park_use()), None);
+            imports.insert(*name, figures.imported.map(|it| WattHours(narrow(it))));
+            match figures.divide(sums.park_use(), []) {
+                Some(park) => sums.set_park_use(park),
+                None => _ = accounts.withheld.insert(*name, Withheld::GreenEnergy),
             }
         }
+        accounts.factor_mg = reconciled.last().and_then(Reconciliation::factor_mg);
         parts.push((IMPORTS.to_owned(), pack(&imports)));
+        parts.push((ACCOUNTS.to_owned(), pack(&accounts)));
         parts.extend(self.reconciled_parts(reconciled, state));
         let (assets, inventory) = assets.list(state, self.identifiers.retractions());
         let summary = Summary {

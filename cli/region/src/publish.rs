@@ -19,6 +19,7 @@ use tr::tr;
 use wattle_formats::hash::sha256;
 use wattle_market::interval::Timestamp;
 use wattle_words::language::{Language, current_language, within};
+use wattle_words::shown;
 
 use crate::Error;
 use crate::roster::Roster;
@@ -47,6 +48,8 @@ pub struct Published {
     leads: usize,
     /// Parks with at least one month that is left out of the totals, or with no month.
     excluded: BTreeMap<Exclusion, usize>,
+    /// The parks that apply another emission factor than the published one, with both in mg/kWh.
+    other_factors: BTreeMap<String, [i128; 2]>,
     #[serde(flatten)]
     files: output::Changes,
     /// Damaged files in the store, whose parks were published without figures.
@@ -87,6 +90,11 @@ pub fn publish(
     for reason in region.parks.iter().filter_map(model::Park::first_exclusion) {
         *excluded.entry(reason).or_default() += 1;
     }
+    let other_factors = survey.parks.iter().filter_map(|park| {
+        let published = park.factors(&survey.factors).location_mg.into();
+        let own = park.own_factor_mg.filter(|it| *it != published)?;
+        Some((park.id.clone(), [own, published]))
+    });
     let (claims, leads) = region.finding_counts();
     Ok(Published {
         parks: region.parks.len(),
@@ -94,6 +102,7 @@ pub fn publish(
         claims,
         leads,
         excluded,
+        other_factors: other_factors.collect(),
         files,
         damaged: survey.damaged,
     })
@@ -123,6 +132,16 @@ impl Published {
                 .iter()
                 .map(|(reason, count)| format!("{count:>7}  {}", text::exclusion(*reason))),
         );
+        if let Some((park, [own, published])) = self.other_factors.first_key_value() {
+            lines.push(tr!(
+                "Parks that use another emission factor: {0}. For example, {1} uses {2}, and is \
+                 published at {3}. Check the table [provinces] in the roster.",
+                self.other_factors.len(),
+                park,
+                shown::emission_factor(*own),
+                shown::emission_factor(*published)
+            ));
+        }
         lines.push(tr!(
             "Double claims: {0}. Leads: {1}. Details: wattle region claims",
             self.claims,

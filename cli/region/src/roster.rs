@@ -3,11 +3,12 @@
 use crate::Error;
 use crate::limits::ROSTER_BYTES_MAX;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use tr::tr;
 use wattle_client::{Client, given};
+use wattle_defaults::province::Province;
 use wattle_formats::books::ResaleLimit;
 use wattle_formats::hash::sha256;
 use wattle_verdict::reports::factors::FactorSet;
@@ -28,6 +29,9 @@ pub struct Roster {
     markup_limit_bp: Option<u32>,
     /// Whether that limit is weighted by each tenant's time of use and demand.
     weighted: Option<bool>,
+    /// The province of each park, by its ID.
+    #[serde(default)]
+    provinces: BTreeMap<String, String>,
     /// In the order of the file.
     #[serde(default, rename = "park")]
     pub parks: Vec<Park>,
@@ -103,6 +107,10 @@ impl Roster {
         )
     }
 
+    pub(crate) fn province(&self, id: &str) -> Option<&'static Province> {
+        Province::named(self.provinces.get(id)?).ok()
+    }
+
     pub(crate) fn factors(&self) -> Result<FactorSet, Error> {
         let name = self.factors.as_deref().unwrap_or(DEFAULT_FACTORS);
         FactorSet::named(name).map_err(|known| {
@@ -148,6 +156,13 @@ impl Roster {
             }
             park.check()
                 .map_err(|reason| format!("{:?}: {reason}", park.id))?;
+        }
+        for (id, name) in &roster.provinces {
+            Province::named(name)
+                .map_err(|reason| tr!("invalid province {0}: {1}", format!("{name:?}"), reason))?;
+            if only.is_empty() && !ids.contains(id) {
+                return Err(tr!("[provinces] names {}, which is not a listed park", id));
+            }
         }
         match only.iter().find(|id| !ids.contains(*id)) {
             Some(id) => Err(tr!("park {0} is not listed", id)),
@@ -269,6 +284,8 @@ mod tests {
             with("node = []"),
             with("nodes = ['a:1']"),
             with("estimated_percent = 101"),
+            with("[provinces]\na = 'atlantis'"),
+            with("[provinces]\nb = '山东'"),
             with("name = \"a\\nb\""),
         ] {
             assert!(Roster::parse(&text, Path::new(""), &[]).is_err(), "{text}");

@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bincode::Decode;
 use tr::tr;
-use wattle_formats::books::Observed;
+use wattle_defaults::province::Province;
+use wattle_formats::books::{Observed, ParkFigures};
 use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_ordered::Set;
 use wattle_verdict::reports::factors::FactorSet;
@@ -15,7 +16,7 @@ use crate::Error;
 use crate::claims::{Asset, Finding, Inventory, join};
 use crate::collect::checks::{CHECKS, ParkChecks, READ_MONTHS};
 use crate::collect::figures::{
-    Head, IMPORTS, Imports, SUMMARY, Summary, WITHHELD, WithheldMonths, unpack,
+    ACCOUNTS, Accounts, Head, IMPORTS, Imports, SUMMARY, Summary, WITHHELD, WithheldMonths, unpack,
 };
 use crate::limits::TRANSFERS_MAX;
 use crate::manifest::{Manifest, Object};
@@ -36,6 +37,9 @@ pub(crate) struct Park {
     pub(crate) id: String,
     pub(crate) name: String,
     pub(crate) district: String,
+    pub(crate) province: Option<&'static Province>,
+    /// The emission factor that the park itself applies, in mg/kWh.
+    pub(crate) own_factor_mg: Option<i128>,
     /// The result and time of the last sync.
     pub(crate) checked: Option<(Status, Timestamp)>,
     pub(crate) head: Option<Head>,
@@ -69,7 +73,8 @@ impl Survey {
         let factors = roster.factors()?;
         let read = concurrently(&listed, |index, listed| {
             let mut park = Park::listed(listed);
-            match park.load(store, &factors) {
+            park.province = roster.province(&park.id);
+            match park.load(store, &park.factors(&factors)) {
                 Ok(assets) => {
                     let own = join::marks(index, &assets);
                     marks.lock().expect("no reader panics").extend(own);
@@ -181,14 +186,16 @@ impl Park {
         self.month_parts = months.ok_or_else(|| Error::Damaged(part.key.clone()))?;
         if let Some(imports) = manifest.parts.get(IMPORTS) {
             for (month, import) in read_part::<Imports>(imports, store)? {
-                let weights = [1, i128::from(factors.location_mg)];
-                self.imports.insert(
-                    month,
-                    weights.map(|by| import.map(|it| i128::from(it.0) * by)),
-                );
+                let figures = ParkFigures::of_import(import, factors.location_mg.into());
+                self.imports
+                    .insert(month, [figures.imported, figures.co2_ug]);
             }
         } else if let Some(withheld) = manifest.parts.get(WITHHELD) {
             self.withheld = read_part(withheld, store)?;
+        }
+        if let Some(accounts) = manifest.parts.get(ACCOUNTS) {
+            let accounts: Accounts = read_part(accounts, store)?;
+            (self.withheld, self.own_factor_mg) = (accounts.withheld, accounts.factor_mg);
         }
         if let Some(read) = manifest.parts.get(READ_MONTHS) {
             self.read_months = read_part(read, store)?;
@@ -205,6 +212,14 @@ impl Park {
         let assets = std::mem::take(&mut summary.assets);
         (self.summary, self.summary_part) = (Some(summary), Some(part));
         Ok(assets)
+    }
+
+    /// The roster's `common` factors, with the location-based one of the park's province.
+    pub(crate) fn factors(&self, common: &FactorSet) -> FactorSet {
+        let mut own = common.clone();
+        let stated = self.province.map(|it| it.factor().milligrams_per_kwh);
+        own.location_mg = stated.unwrap_or(common.location_mg);
+        own
     }
 
     pub(crate) fn offset(&self) -> i16 {

@@ -34,6 +34,18 @@ pub(crate) const IMPORTS: &str = "imports";
 /// The park's import from the grid in each month.
 pub(crate) type Imports = BTreeMap<LocalMonth, Observed<WattHours>>;
 
+/// The name of the part that holds [`Accounts`]. Version 0.8 wrote none.
+pub(crate) const ACCOUNTS: &str = "accounts";
+
+/// What the months' accounts say besides their sums.
+#[derive(Debug, Default, Encode, Decode)]
+pub(crate) struct Accounts {
+    /// The months whose green energy is unknown.
+    pub(crate) withheld: WithheldMonths,
+    /// The park's own emission factor in its latest closed month, in mg/kWh.
+    pub(crate) factor_mg: Option<i128>,
+}
+
 /// Change the version with any stored part. A store whose collector is older lacks a newer part, by
 /// which a sync knows to collect its archives again.
 const FORMAT: &[u8] = b"wattle/region-figures/v0\n";
@@ -123,19 +135,23 @@ impl Sums {
         park
     }
 
+    pub(super) fn set_park_use(&mut self, park: ParkUse) {
+        (self.generated_wh, self.consumed_wh) = (park.generated, park.used);
+        (self.green_wh, self.exported_wh) = (park.green, park.exported);
+    }
+
     /// Adds a month's true-ups and notes.
     pub(super) fn restate(&mut self, changes: &[Restatement]) {
         let mut park = self.park_use();
         restate_park(&mut park, changes);
-        (self.generated_wh, self.consumed_wh) = (park.generated, park.used);
-        (self.green_wh, self.exported_wh) = (park.green, park.exported);
+        self.set_park_use(park);
         for change in changes {
             *self += Use::restated(change, 0).into();
         }
         self.uncovered_wh = self.uncovered_wh.max(0);
     }
 
-    /// Sets the emissions from the regulator's factors. A park's own factor is never published.
+    /// Sets the tenants' emissions at the regulator's factors. A park's own is never published.
     pub(crate) fn weigh(&mut self, factors: &FactorSet) {
         self.purchased_co2_ug = self.purchased_wh * i128::from(factors.location_mg);
         self.uncovered_co2_ug = self.uncovered_wh * i128::from(factors.market_mg);

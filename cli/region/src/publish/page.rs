@@ -180,6 +180,12 @@ fn method(region: &Region<'_>) -> Markup {
                 @for (heading, text) in text::method() { div { h3 { (heading) } p { (text) } } }
             }
             p.note { (region.survey.factors.text()) }
+            @if region.survey.parks.iter().any(|it| it.province.is_some()) {
+                p.note { (tr!(
+                    "Where the regulator has stated a park's province, that province's official \
+                     average is the location-based factor."
+                )) }
+            }
             details {
                 summary { (tr!("What each status means")) }
                 dl { @for status in text::statuses() {

@@ -350,7 +350,6 @@ fn interval_file<'a>(
         .filter(|part| part.is_public)
         .collect();
     let mut inputs = RunningHash::default();
-    inputs.update(&factors.location_mg.to_le_bytes());
     for Part {
         park,
         index,
@@ -359,6 +358,8 @@ fn interval_file<'a>(
     } in &parts
     {
         inputs.update(park.stored.id.as_bytes());
+        inputs.update(&park.stored.factors(factors).location_mg.to_le_bytes());
+        inputs.update(&park.months()[*index].sums.green_wh.to_le_bytes());
         inputs.update(&[b'/', INTERVALS_VERSION, u8::from(*is_counted)]);
         inputs.update(&park.months()[*index].head.root.0);
         inputs.update(&park.stored.month_parts[*index].sha256.0);
@@ -395,7 +396,14 @@ fn intervals(parts: &[Part<'_>], store: &Store, factors: &FactorSet) -> Result<V
     } in parts
     {
         let mut rows: Vec<Interval> = read_part(&park.stored.month_parts[index], store)?;
-        rows.iter_mut().for_each(|row| row.sums.weigh(factors));
+        let factors = park.stored.factors(factors);
+        let traced: i128 = rows.iter().map(|row| row.sums.green_wh).sum();
+        for Interval { sums, .. } in &mut rows {
+            sums.weigh(&factors);
+            // The intervals only divide the month's green energy.
+            let part = sums.green_wh * park.months()[index].sums.green_wh;
+            sums.green_wh = part.checked_div(traced).unwrap_or(0);
+        }
         // Version 0.2 counted estimates as participants, so its intervals may reveal a tenant.
         let is_current = park.stored.checks.is_some();
         let source = source(park, Some(park.months()[index].head));

@@ -42,6 +42,8 @@ struct Park<'a> {
     park: &'a str,
     name: &'a str,
     district: &'a str,
+    /// The province whose emission factor applies, if the roster states one.
+    province: Option<&'a str>,
     status: &'static str,
     excluded: Option<Exclusion>,
     tree_size: Option<u64>,
@@ -116,6 +118,7 @@ fn parks<S: Serializer>(region: &Region<'_>, serializer: S) -> Result<S::Ok, S::
             park: &stored.id,
             name: &stored.name,
             district: &stored.district,
+            province: stored.province.map(|it| it.name.as_str()),
             status: park.status,
             excluded: park.excluded,
             tree_size: stored.head.map(|head| head.tree_size),
