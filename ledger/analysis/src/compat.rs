@@ -1,4 +1,6 @@
-//! Released names of items that have been renamed, and superseded items.
+//! Released items that have been renamed or superseded.
+
+pub(crate) mod intervals;
 
 use crate::green_trace::GreenTrace;
 use crate::green_use::GreenUse;

@@ -1,8 +1,8 @@
 //! Traces one point's settlement for one interval back to signed readings and orders.
 //!
 //! The log is replayed once, up to the interval's last settlement. The replayed ledger supplies the
-//! point's energy, terms and orders. The interval is then settled again from these and the other
-//! points' leaves, and any mismatch with the log is listed in [`Explanation::differences`].
+//! point's energy, terms and orders. The interval is then settled again from these and the replay's
+//! other inputs, and any mismatch with the log is listed in [`Explanation::differences`].
 
 mod adjustment;
 mod amounts;

@@ -1,5 +1,6 @@
 //! The state that an export starts from: its genesis, or the snapshot of a cut.
 
+use std::iter::Peekable;
 use wattle_formats::books::{AwaitedReadings, Booking, Books, Restatement};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
@@ -231,4 +232,19 @@ impl<'a> Opening<'a> {
         }
         holders
     }
+}
+
+/// The leaves of the next batch.
+pub(crate) fn next_batch(
+    entries: &mut Peekable<impl Iterator<Item = Result<IndexedEntry, EntriesError>>>,
+) -> Result<Vec<IndexedEntry>, EntriesError> {
+    let begins_batch = |entry: &Result<IndexedEntry, _>| {
+        let entry = entry.as_ref().map(|indexed| &indexed.entry);
+        entry.is_ok_and(Entry::begins_batch)
+    };
+    let mut batch = Vec::new();
+    while let Some(entry) = entries.next_if(|entry| batch.is_empty() || !begins_batch(entry)) {
+        batch.push(entry?);
+    }
+    Ok(batch)
 }

@@ -1,16 +1,14 @@
 //! Recomputes an export's settlements under hypothetical terms, without changing the ledger.
 //!
 //! Readings and certificate rules stay the same, while prices, the pool or the trades change. The
-//! inputs are reconstructed from the leaves ([`SettledPoint`](crate::intervals::SettledPoint)).
-//! Every interval is first settled unchanged and compared with its leaves, so no result relies on
-//! inputs that fail to reproduce the ledger. Final settlements replace the initial ones.
+//! log is replayed, and each interval's last settlement supplies its inputs ([`SettlementRun`]).
+//! The replay must reproduce the log, so no result relies on inputs that the ledger did not use.
 
-use crate::intervals::{IntervalLeaves, SettledInterval, SettledIntervals, settled_interval};
-use crate::rules_in_force::{Pricing, RulesInForce};
+use crate::opening::next_batch;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use thiserror::Error;
-use wattle_formats::derived::Fact;
+use wattle_formats::derived::{Fact, Standing};
 use wattle_formats::entry::Entry;
 use wattle_formats::export::{Entries, EntriesError, IndexedEntry, Progress, Source};
 use wattle_formats::genesis::Genesis;
@@ -20,13 +18,14 @@ use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
-use wattle_market::settlement::supply::settle_within;
 use wattle_market::settlement::{
     Account, ForwardPosition, ParkTerms, PointInput, Settlement, SettlementError,
 };
 use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_market::units::{Price, WattHours};
-use wattle_ordered::Map;
+use wattle_state::State;
+use wattle_state::ledger::{Ledger, SignatureCheck};
+use wattle_state::settlement::SettlementRun;
 
 #[doc(hidden)]
 pub use crate::compat::what_if::Compared;
@@ -146,6 +145,9 @@ pub enum WhatIfError {
         /// The first difference.
         reason: String,
     },
+    /// The log cannot be replayed from this entry on.
+    #[error("replaying the log does not reproduce entry {0}; verify the export")]
+    NotReplayed(u64),
     /// The changed interval cannot be settled.
     #[error("interval {interval} cannot be settled at these prices; try different prices")]
     Terms {
@@ -169,49 +171,48 @@ pub fn what_if(
 ) -> Result<WhatIf, WhatIfError> {
     let entries = Entries::open(source)?;
     let of = entries.checkpoint().size();
-    let mut answer = WhatIf::default();
+    let mut entries = entries.peekable();
     let mut holders = Holders::default();
-    let mut rules = RulesInForce::default();
-    let mut intervals = SettledIntervals::default();
-    // Each initial settlement's first entry and pricing, in case it is adjusted later.
-    let mut first_entries: Map<DeliveryInterval, (u64, Pricing)> = Map::new();
 
-    for entry in entries {
-        let entry = entry?;
-        answer.entry(&entry, period)?;
-        holders.gather(&entry.entry);
-        rules.gather(&entry.entry);
+    let genesis = entries.next().ok_or(WhatIfError::Genesis)??.entry;
+    holders.gather(&genesis);
+    let mut ledger = founded(&genesis).ok_or(WhatIfError::Genesis)?;
+    let mut answer = WhatIf {
+        park: ledger.genesis().body().name.clone(),
+        utc_offset_minutes: ledger.genesis().body().utc_offset_minutes,
+        ..WhatIf::default()
+    };
 
-        match intervals.entry(&entry) {
-            Some(IntervalLeaves::Settled(settled)) if period.contains(settled.interval) => {
-                let pricing = rules.pricing(settled.interval);
-                first_entries.insert(settled.interval, (settled.first_entry, pricing));
-                answer.interval(&settled, change, pricing, 1)?;
-            }
-            Some(IntervalLeaves::Adjusted(adjusted)) if period.contains(adjusted.interval) => {
-                let interval = adjusted.interval;
-                let (first, pricing) = first_entries.remove(&interval).unzip();
-                let earlier = match first {
-                    Some(first) => settled_interval(source, first)?,
-                    None => None,
-                };
-                let whole = adjusted.on(earlier.as_ref());
-                let whole =
-                    whole.map_err(|reason| WhatIfError::NotReproduced { interval, reason })?;
-                // Subtract the superseded initial settlement.
-                if let Some((earlier, pricing)) = earlier.as_ref().zip(pricing) {
-                    answer.interval(earlier, change, pricing, -1)?;
-                }
-                answer.interval(&whole, change, rules.pricing(interval), 1)?;
-                answer.held.remove(&interval);
-                answer.adjusted += 1;
-            }
-            _ => {}
+    // The intervals of the period whose initial settlement can still be replaced.
+    let mut provisional = BTreeSet::new();
+    while entries.peek().is_some() {
+        let batch = next_batch(&mut entries)?;
+        for entry in &batch {
+            answer.count(&entry.entry, period);
+            holders.gather(&entry.entry);
         }
-        progress(Progress {
-            done: entry.index + 1,
-            of,
-        });
+
+        if !period.is_final(ledger.state()) {
+            let runs = replay(&mut ledger, &batch)?;
+            for run in runs.into_iter().filter(|it| period.contains(it.interval)) {
+                if run.is_last {
+                    provisional.remove(&run.interval);
+                    answer.compare(run, change, ledger.state())?;
+                } else {
+                    provisional.insert(run.interval);
+                }
+            }
+        }
+        let done = batch.last().map_or(0, |it| it.index + 1);
+        progress(Progress { done, of });
+    }
+
+    let state = ledger.state();
+    for run in provisional
+        .iter()
+        .filter_map(|at| state.provisional_run(*at))
+    {
+        answer.compare(run, change, state)?;
     }
 
     for (id, name) in holders.participants() {
@@ -233,7 +234,49 @@ pub fn what_if(
     Ok(answer)
 }
 
+fn founded(first: &Entry) -> Option<Ledger> {
+    let Entry::Genesis(signed) = first else {
+        return None;
+    };
+    let genesis = Genesis::parse(signed).ok()?;
+    Some(Ledger::with_signatures(
+        &genesis,
+        SignatureCheck::AlreadyVerified,
+    ))
+}
+
+/// Replays a batch, and returns its settlements if all its entries are reproduced.
+fn replay(ledger: &mut Ledger, batch: &[IndexedEntry]) -> Result<Vec<SettlementRun>, WhatIfError> {
+    let first = ledger.size();
+    let (applied, runs) = ledger
+        .replay_settlements(batch.iter().map(|it| &it.entry))
+        .map_err(|_| WhatIfError::NotReplayed(first))?;
+
+    let mut pairs = batch.iter().zip(&applied.leaves);
+    if let Some((differing, _)) = pairs.find(|(it, leaf)| it.entry.encode() != **leaf) {
+        let index = differing.index;
+        if let Entry::Derived { fact, .. } = &differing.entry
+            && let Some(interval) = fact.place().interval
+        {
+            let reason = format!("entry {index} differs");
+            return Err(WhatIfError::NotReproduced { interval, reason });
+        }
+        return Err(WhatIfError::NotReplayed(index));
+    }
+    if batch.len() != applied.leaves.len() {
+        return Err(WhatIfError::NotReplayed(first));
+    }
+    Ok(runs)
+}
+
 impl Period {
+    /// Whether the last settlement of every interval has run.
+    fn is_final(self, state: &State) -> bool {
+        self.to.is_some_and(|to| {
+            to < state.clock().next_settlement && state.standing(to) != Standing::Provisional
+        })
+    }
+
     /// Whether an interval is one of them.
     pub fn contains(self, interval: DeliveryInterval) -> bool {
         self.from.is_none_or(|from| from <= interval) && self.to.is_none_or(|to| interval <= to)
@@ -272,97 +315,78 @@ impl Change {
 }
 
 impl WhatIf {
-    /// Records the park's name, its UTC offset and the intervals on hold.
-    fn entry(&mut self, entry: &IndexedEntry, period: Period) -> Result<(), WhatIfError> {
-        match &entry.entry {
-            Entry::Genesis(signed) => {
-                let genesis = Genesis::parse(signed).map_err(|_| WhatIfError::Genesis)?;
-                self.park.clone_from(&genesis.body().name);
-                self.utc_offset_minutes = genesis.body().utc_offset_minutes;
-            }
-            Entry::Derived {
-                fact: Fact::SettlementHeld { interval, .. },
-                ..
-            } if period.contains(*interval) => {
+    /// Counts the period's intervals that are on hold or were adjusted.
+    fn count(&mut self, entry: &Entry, period: Period) {
+        let Entry::Derived { fact, .. } = entry else {
+            return;
+        };
+        match fact {
+            Fact::SettlementHeld { interval, .. } if period.contains(*interval) => {
                 self.held.insert(*interval);
+            }
+            Fact::IntervalAdjusted { interval, .. } if period.contains(*interval) => {
+                self.held.remove(interval);
+                self.adjusted += 1;
             }
             _ => {}
         }
-        Ok(())
     }
 
-    /// Adds an interval's actual and hypothetical settlements, or subtracts them if `sign` is -1.
-    fn interval(
+    /// Adds an interval's actual and hypothetical settlements.
+    fn compare(
         &mut self,
-        settled: &SettledInterval,
+        mut run: SettlementRun,
         change: &Change,
-        pricing: Pricing,
-        sign: i8,
+        state: &State,
     ) -> Result<(), WhatIfError> {
-        let interval = settled.interval;
-        let not_reproduced = |reason: String| WhatIfError::NotReproduced { interval, reason };
-
-        let mut inputs = settled
-            .restored_inputs()
-            .ok_or_else(|| not_reproduced("a settlement line is inconsistent".to_owned()))?;
-        let rule = pricing.pool_rule;
-        // Like forward trades, contract deliveries keep their quantity and price.
-        let mut deliveries = settled.deliveries();
-        let mut limits = settled.restored_limits(rule);
-
-        let before = settle_within(rule, &settled.terms, &inputs, &deliveries, &limits);
-        let before = before.map_err(|error| not_reproduced(error.to_string()))?;
-        if let Some(reason) = settled.differences(&before).into_iter().next() {
-            return Err(not_reproduced(reason));
-        }
-
+        let interval = run.interval;
+        let mut deliveries = run.deliveries();
+        let before = run.settle(&deliveries).map_err(|error| {
+            let reason = error.to_string();
+            WhatIfError::NotReproduced { interval, reason }
+        })?;
         // The utility pays the configured feed-in price, whatever caps it inside the park.
-        let configured =
-            pricing.counterfactual_terms(settled.terms, |set| *set, std::iter::empty());
-        self.utility.settled += i128::from(sign) * utility_credit(&before, &inputs, &configured);
+        self.utility.settled += utility_credit(&before, &run.points, &run.uncapped);
 
-        for input in inputs.values_mut() {
+        for input in run.points.values_mut() {
             change.apply(input, interval, self.utc_offset_minutes);
         }
-        let retail = inputs.values().map(|input| input.terms.retail);
-        let park = pricing.counterfactual_terms(settled.terms, |set| change.park(set), retail);
+        let uncapped = change.park(&run.uncapped);
+        let retail = run.points.values().map(|input| input.terms.retail);
+        run.park = state.pinned_prices(interval, uncapped, retail);
+        // Like forward trades, contract deliveries keep their quantity and price.
         deliveries.retain(|_| !change.no_forward);
-        if park != settled.terms {
-            limits.pool_price = None;
-        }
-        let after = settle_within(rule, &park, &inputs, &deliveries, &limits)
-            .map_err(|source| WhatIfError::Terms { interval, source })?;
-        self.utility.what_if +=
-            i128::from(sign) * utility_credit(&after, &inputs, &change.park(&configured));
 
-        self.intervals = self.intervals.saturating_add_signed(sign.into());
+        let after = run.settle(&deliveries);
+        let after = after.map_err(|source| WhatIfError::Terms { interval, source })?;
+        self.utility.what_if += utility_credit(&after, &run.points, &uncapped);
+
+        self.intervals += 1;
         self.first = Some(self.first.map_or(interval, |first| first.min(interval)));
         self.last = Some(self.last.map_or(interval, |last| last.max(interval)));
-        self.add(settled, &before, &after, sign.into());
+        self.add(&before, &after, state);
         Ok(())
     }
 
-    fn add(
-        &mut self,
-        settled: &SettledInterval,
-        before: &Settlement,
-        after: &Settlement,
-        sign: i128,
-    ) {
-        self.pool_settled += sign * i128::from(before.pool_volume.0);
-        self.pool_what_if += sign * i128::from(after.pool_volume.0);
-        self.received_settled += sign * received(before);
-        self.received_what_if += sign * received(after);
-        let owner = |point: &PointId| settled.points[point].participant.unwrap_or_default();
+    fn add(&mut self, before: &Settlement, after: &Settlement, state: &State) {
+        self.pool_settled += i128::from(before.pool_volume.0);
+        self.pool_what_if += i128::from(after.pool_volume.0);
+        self.received_settled += received(before);
+        self.received_what_if += received(after);
+
+        let owner = |point: &PointId| {
+            let registered = state.registry.points().get(point);
+            registered.map(|it| it.participant).unwrap_or_default()
+        };
         for (point, line) in &before.points {
             let row = self.participants.entry(owner(point)).or_default();
-            row.settled += sign * i128::from(line.credit.0);
-            row.grid_alone_settled += sign * i128::from(line.grid_alone.0);
+            row.settled += i128::from(line.credit.0);
+            row.grid_alone_settled += i128::from(line.grid_alone.0);
         }
         for (point, line) in &after.points {
             let row = self.participants.entry(owner(point)).or_default();
-            row.what_if += sign * i128::from(line.credit.0);
-            row.grid_alone_what_if += sign * i128::from(line.grid_alone.0);
+            row.what_if += i128::from(line.credit.0);
+            row.grid_alone_what_if += i128::from(line.grid_alone.0);
         }
         for (settlement, is_after) in [(before, false), (after, true)] {
             for posting in &settlement.postings {
@@ -375,7 +399,7 @@ impl WhatIf {
                 } else {
                     &mut row.settled
                 };
-                *sum += sign * i128::from(posting.amount.0);
+                *sum += i128::from(posting.amount.0);
             }
         }
     }

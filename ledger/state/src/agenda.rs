@@ -3,6 +3,7 @@
 use crate::clock::{Due, earliest};
 use crate::joint::joint_auction_due;
 use crate::runs::FinalRun;
+use crate::settlement::RunObserver;
 use crate::{Facts, State};
 use wattle_market::interval::Timestamp;
 
@@ -67,6 +68,7 @@ impl State {
         &mut self,
         due: Due,
         run: &mut FinalRun,
+        observer: &mut RunObserver,
         facts: &mut Facts,
     ) -> DueOutcome {
         if !matches!(due, Due::Final(_)) {
@@ -85,7 +87,7 @@ impl State {
             }
             Due::Settlement(interval) => {
                 self.clock_mut().next_settlement = interval.next();
-                is_settled = self.settle(interval, facts);
+                is_settled = self.settle(interval, observer, facts);
                 self.start_deadline(interval);
                 self.publish_index(interval, facts);
             }
@@ -95,7 +97,7 @@ impl State {
                     run.interrupt();
                     return DueOutcome::Prepared;
                 }
-                is_settled = self.run_final(interval, run, facts);
+                is_settled = self.run_final(interval, run, observer, facts);
             }
             Due::Expiry(interval) => self.expire_certificates(interval, facts),
         }

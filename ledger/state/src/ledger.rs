@@ -21,6 +21,7 @@ use crate::outcomes::RecordedOutcome;
 use crate::registry::KeyRecord;
 use crate::registry::members::Members;
 use crate::runs::FinalRun;
+use crate::settlement::RunObserver;
 use crate::{Facts, State};
 use checked::SignatureCache;
 use wattle_formats::batch::{Batch, BatchError, SignedHeader, events_hash};
@@ -50,6 +51,7 @@ pub struct Ledger {
     tree: Tree,
     signatures: SignatureCheck,
     checked: SignatureCache,
+    observer: RunObserver,
 }
 
 /// Whether [`Ledger::apply`] checks signatures itself.
@@ -242,6 +244,7 @@ impl Ledger {
             tree,
             signatures,
             checked: SignatureCache::default(),
+            observer: RunObserver::default(),
         }
     }
 
@@ -258,6 +261,7 @@ impl Ledger {
             tree,
             signatures,
             checked: SignatureCache::default(),
+            observer: RunObserver::default(),
         }
     }
 
@@ -661,7 +665,10 @@ impl Ledger {
                 break;
             };
             let mut facts = Facts::new();
-            match self.state.perform_due(due, &mut run, &mut facts) {
+            match self
+                .state
+                .perform_due(due, &mut run, &mut self.observer, &mut facts)
+            {
                 DueOutcome::Done => {}
                 DueOutcome::Settled => settled = true,
                 DueOutcome::Prepared => work = WORK_PER_BATCH_MAX,

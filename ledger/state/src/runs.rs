@@ -19,7 +19,7 @@ use crate::rows::table::Table;
 use crate::rows::{RowError, parts, require};
 use crate::rules::Rules;
 use crate::settlement::advance_to_point;
-use crate::settlement::{Holders, by_point};
+use crate::settlement::{Holders, RunObserver, RunRules, by_point};
 use crate::sound::{COUNT_MAX, ENERGY_BOUND, Within as _};
 use crate::{Facts, State, table_number};
 use bincode::{Decode, Encode};
@@ -238,15 +238,12 @@ impl State {
     /// Recomputes the lines of an interval's initial settlement from its stored inputs, while final
     /// settlement is pending. Empty if no inputs are stored.
     pub fn provisional_lines(&self, interval: DeliveryInterval) -> Points<PointSettlement> {
-        let Some(park) = self.pins.park(interval) else {
-            return Points::new();
-        };
-        let rules = self.run_rules(interval, Run::Initial);
-        let settled = rules.settle(&park, &self.initial_inputs(interval));
-        settled.map_or_else(|_| Points::new(), |(settled, _)| settled.points)
+        let run = self.provisional_run(interval);
+        let settled = run.and_then(|it| it.settle(&it.deliveries()).ok());
+        settled.map_or_else(Points::new, |it| it.points)
     }
 
-    fn initial_inputs(&self, interval: DeliveryInterval) -> Points<PointInput> {
+    pub(crate) fn initial_inputs(&self, interval: DeliveryInterval) -> Points<PointInput> {
         let kept = self.runs.of_interval(interval);
         let mut pins = self.pins.of_interval(interval).peekable();
         let input = |(point, kept): (PointId, &SettledInput)| {
@@ -285,6 +282,7 @@ impl State {
         &mut self,
         interval: DeliveryInterval,
         final_run: &mut FinalRun,
+        observer: &mut RunObserver,
         facts: &mut Facts,
     ) -> bool {
         self.settle_prices(interval, facts);
@@ -292,9 +290,17 @@ impl State {
 
         let locked = self.billing.locked_range();
         let (outcome, run) = match locked {
-            Some(_) => self.adjust_billed(interval, final_run, facts),
-            None => self.adjust(interval, facts),
+            Some(_) => self.adjust_billed(interval, final_run, observer, facts),
+            None => self.adjust(interval, observer, facts),
         };
+        // The initial settlement stands if the final one has not settled the interval again.
+        if outcome == Outcome::Held || outcome == Outcome::Unchanged && locked.is_none() {
+            observer.observe(|| {
+                let mut initial = self.provisional_run(interval)?;
+                initial.is_last = true;
+                Some(initial)
+            });
+        }
 
         self.release_price_covers(interval);
         if self.certificates.holdings.covers(interval) {
@@ -346,6 +352,7 @@ impl State {
     fn adjust(
         &mut self,
         interval: DeliveryInterval,
+        observer: &mut RunObserver,
         facts: &mut Facts,
     ) -> (Outcome, Option<LastRun>) {
         let Some(park) = self.pins.park(interval) else {
@@ -409,6 +416,11 @@ impl State {
                 self.adjusted_facts(interval, pinned, last, substituted, &rerun, facts);
                 self.interval_adjusted(interval, &last.park, &rerun, facts);
                 self.adjust_certificates(interval, &rerun, facts);
+                observer.observe(|| {
+                    let points = last.inputs.clone();
+                    let rules = RunRules::of_pool(rule);
+                    Some(self.describe_run(interval, Run::Final, last.park, points, rules))
+                });
 
                 let lines = rerun.later.points;
                 let inputs = repriced.map_or(inputs, |(_, inputs)| inputs);

@@ -4,8 +4,8 @@
 mod covers;
 mod holders;
 mod inputs;
+mod run;
 
-use crate::billing::PoolBound;
 use crate::certificates::LastRun;
 use crate::registry::Registry;
 use crate::rows::groups::Groups;
@@ -14,6 +14,8 @@ use crate::rows::{RowError, parts, require};
 use crate::trading::price_index::Venue;
 use crate::{Facts, State, table_number};
 pub(crate) use holders::Holders;
+pub use run::SettlementRun;
+pub(crate) use run::{RunObserver, RunRules};
 use std::iter::Peekable;
 use wattle_formats::certificate::PointCertificates;
 use wattle_formats::derived::{Fact, Run};
@@ -21,10 +23,9 @@ use wattle_formats::registration::{MeterKind, ParticipantId, Point};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
-use wattle_market::settlement::EstimateLimits;
-use wattle_market::settlement::supply::{Supply, SupplyDelivery, deliveries_under, settle_within};
+use wattle_market::settlement::supply::SupplyDelivery;
 use wattle_market::settlement::{
-    Account, ParkTerms, PointInput, PointTerms, PoolRule, Posting, PostingKind, Settlement,
+    Account, ParkTerms, PointInput, PointTerms, Posting, PostingKind, Settlement,
 };
 use wattle_market::units::{Money, WattHours};
 
@@ -92,36 +93,11 @@ impl Pins {
     }
 }
 
-/// What a settlement depends on besides prices and energy.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct RunRules {
-    pool: PoolRule,
-    supplies: Vec<Supply>,
-    /// Only final settlement limits what estimates decide.
-    pub(crate) limits: EstimateLimits,
-    pub(crate) pool_bound: Option<PoolBound>,
-}
-
-impl RunRules {
-    pub(crate) fn settle(
-        &self,
-        park: &ParkTerms,
-        inputs: &Points<PointInput>,
-    ) -> Result<(Settlement, Vec<SupplyDelivery>), String> {
-        let deliveries =
-            deliveries_under(self.pool, &self.limits.solar, park, inputs, &self.supplies);
-        let mut limits = self.limits.clone();
-        limits.pool_max = self.pool_bound.map(|it| it.pool_max(inputs, &deliveries));
-
-        let settled = settle_within(self.pool, park, inputs, &deliveries, &limits);
-        Ok((settled.map_err(|error| error.to_string())?, deliveries))
-    }
-}
-
 /// The inputs and results of an interval's initial settlement.
 struct InitialRun {
     park: ParkTerms,
     inputs: Points<PointInput>,
+    rules: RunRules,
     substituted: Points<Vec<MeterKind>>,
     holders: Holders,
     settled: Settlement,
@@ -199,33 +175,15 @@ impl State {
         }
     }
 
-    /// The pool rule and solar contracts of one of an interval's settlements.
-    pub(crate) fn run_rules(&self, interval: DeliveryInterval, run: Run) -> RunRules {
-        let (pool, supplies) = match run {
-            Run::Initial => (
-                self.initial_pool_rule(interval),
-                self.billing.initial_supplies(interval),
-            ),
-            _ => (self.pool_rule(interval), self.billing.supplies(interval)),
-        };
-        let mut limits = EstimateLimits::default();
-        limits.solar = match run {
-            Run::Initial => self.billing.solar.pinned(interval),
-            _ => self.final_solar_rules(interval),
-        };
-
-        RunRules {
-            pool,
-            supplies,
-            limits,
-            pool_bound: None,
-        }
-    }
-
     /// Runs an interval's initial settlement. Returns whether it was settled or put on hold, which
     /// is false for an interval without points.
-    pub(crate) fn settle(&mut self, interval: DeliveryInterval, facts: &mut Facts) -> bool {
-        let (left_something, run) = self.run_initial(interval, facts);
+    pub(crate) fn settle(
+        &mut self,
+        interval: DeliveryInterval,
+        observer: &mut RunObserver,
+        facts: &mut Facts,
+    ) -> bool {
+        let (left_something, run) = self.run_initial(interval, observer, facts);
         let is_last = !self.rules_at(interval).has_final_run();
         if is_last && self.certificates.holdings.covers(interval) {
             self.finish_certificates(interval, run.as_ref(), facts);
@@ -240,6 +198,7 @@ impl State {
     fn run_initial(
         &mut self,
         interval: DeliveryInterval,
+        observer: &mut RunObserver,
         facts: &mut Facts,
     ) -> (bool, Option<LastRun>) {
         let Some(park) = self.pins.park(interval) else {
@@ -261,6 +220,9 @@ impl State {
                 let volume = run.settled.pool_volume;
                 self.count_turnover(Venue::Pool, interval, price, volume);
                 let inputs = run.inputs;
+                observer.observe(|| {
+                    Some(self.describe_run(interval, Run::Initial, park, inputs.clone(), run.rules))
+                });
                 let lines = run.settled.points;
                 (true, Some(LastRun { inputs, lines }))
             }
@@ -279,9 +241,8 @@ impl State {
         park: ParkTerms,
     ) -> Result<InitialRun, String> {
         let (inputs, substituted) = self.settlement_inputs(interval);
-        let (settled, deliveries) = self
-            .run_rules(interval, Run::Initial)
-            .settle(&park, &inputs)?;
+        let rules = self.run_rules(interval, Run::Initial);
+        let (settled, deliveries) = rules.settle(&park, &inputs)?;
         let holders = self.holders(&inputs);
         let entry = holders.journal_entry(&settled.postings)?;
         self.accounts
@@ -290,6 +251,7 @@ impl State {
         Ok(InitialRun {
             park,
             inputs,
+            rules,
             substituted,
             holders,
             settled,

@@ -11,10 +11,9 @@ use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
-use wattle_market::settlement::supply::{SupplyDelivery, settle_within};
+use wattle_market::settlement::supply::SupplyDelivery;
 use wattle_market::settlement::{
-    ForwardPosition, MeteredEnergy, ParkTerms, PointInput, PointSettlement, PointTerms, PoolRule,
-    PostingKind,
+    ForwardPosition, ParkTerms, PointInput, PointSettlement, PointTerms, PostingKind,
 };
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_ordered::Map;
@@ -144,6 +143,7 @@ impl SharedInputs<'_> {
             return Ok(Vec::new());
         };
 
+        let mut valley_deduction = None;
         if let Some((energy, meters)) = seen {
             // Final settlement records no leaf for an unchanged line, even if a reading has
             // replaced an estimate of the same energy.
@@ -153,14 +153,12 @@ impl SharedInputs<'_> {
                 _ => meters,
             };
             compare_substitutes(leaf, by, differences);
-            settle_again(
-                settled,
-                leaf,
-                self.position,
-                *energy,
-                self.inputs,
-                differences,
-            );
+            let signed = PointInput {
+                terms: leaf.terms,
+                position: self.position,
+                energy: *energy,
+            };
+            valley_deduction = settle_again(settled, signed, self.inputs, differences);
         }
 
         let mut line = leaf.line;
@@ -179,7 +177,7 @@ impl SharedInputs<'_> {
             .cloned()
             .chain(supplied)
             .chain(rest)
-            .chain(valley_deduction(self.inputs, settled))
+            .chain(valley_deduction)
             .collect())
     }
 }
@@ -296,64 +294,28 @@ fn compare_substitutes(leaf: &SettledPoint, meters: &[MeterUsed], differences: &
     }
 }
 
-/// Settles the interval again: this point from its readings and orders, the others from their
-/// leaves.
+/// Settles the interval again, with this point's energy and position from its signed readings and
+/// orders, and compares the result with the leaves. Returns the point's valley deduction, which is
+/// a share of a sum and so has no price.
 fn settle_again(
     settled: &SettledInterval,
-    leaf: &SettledPoint,
-    position: ForwardPosition,
-    energy: MeteredEnergy,
+    signed: PointInput,
     inputs: &ExplanationInputs,
     differences: &mut Vec<String>,
-) {
-    let Some(mut point_inputs) = settled.restored_inputs() else {
-        differences.push("the interval's settlement lines are inconsistent".to_owned());
-        return;
+) -> Option<Amount> {
+    let Some(mut run) = inputs.replayed(settled).cloned() else {
+        let entry = settled.entry;
+        differences.push(format!("the replay has no settlement like entry {entry}"));
+        return None;
     };
-    let input = PointInput {
-        terms: leaf.terms,
-        position,
-        energy,
-    };
-    point_inputs.insert(inputs.of, input);
-    let rule = pool_rule(inputs, settled);
-    let limits = settled.restored_limits(rule);
-    match settle_within(
-        rule,
-        &settled.terms,
-        &point_inputs,
-        &settled.deliveries(),
-        &limits,
-    ) {
-        Ok(again) => differences.extend(settled.differences(&again)),
-        Err(error) => differences.push(error.to_string()),
-    }
-}
+    run.points.insert(inputs.of, signed);
 
-fn pool_rule(inputs: &ExplanationInputs, settled: &SettledInterval) -> PoolRule {
-    if settled.points.values().all(|leaf| leaf.run == Run::Initial) {
-        inputs.state().initial_pool_rule(inputs.interval)
-    } else {
-        inputs.state().pool_rule(inputs.interval)
-    }
-}
+    let again = run.settle(&run.deliveries());
+    let again = again.map_err(|error| differences.push(error.to_string()));
+    let again = again.ok()?;
+    differences.extend(settled.differences(&again));
 
-/// The point's part of the valley deduction. It is a share of a sum, so it has no price.
-fn valley_deduction(inputs: &ExplanationInputs, settled: &SettledInterval) -> Option<Amount> {
-    let rule = pool_rule(inputs, settled);
-    let limits = settled.restored_limits(rule);
-    let points = settled.restored_inputs()?;
-    let again = settle_within(
-        rule,
-        &settled.terms,
-        &points,
-        &settled.deliveries(),
-        &limits,
-    )
-    .ok()?;
-
-    let parts = limits.valley_deductions(rule, &settled.terms, &points, &again)?;
-    let mut parts = settled.points.keys().zip(parts);
+    let mut parts = run.points.keys().zip(run.valley_deductions(&again)?);
     let (_, part) = parts.find(|(point, part)| **point == inputs.of && part.0 > 0)?;
     Some(Amount {
         kind: PostingKind::Grid,

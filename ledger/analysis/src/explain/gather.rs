@@ -8,8 +8,7 @@ mod orders;
 use crate::explain::signed::{PinnedTerms, SignedEntries};
 use crate::explain::{Auction, Continuous, Delivery, ExplainError, Issued, MeterUsed, OrderUsed};
 use crate::intervals::{AdjustedInterval, IntervalLeaves, SettledInterval, SettledIntervals};
-use crate::opening::Opening;
-use std::iter::Peekable;
+use crate::opening::{Opening, next_batch};
 use wattle_formats::derived::{BillingFact, Fact, Run, Standing};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{OrderId, SignedEvent};
@@ -20,6 +19,7 @@ use wattle_market::settlement::MeteredEnergy;
 use wattle_ordered::Map;
 use wattle_state::State;
 use wattle_state::ledger::{Ledger, SignatureCheck};
+use wattle_state::settlement::SettlementRun;
 use wattle_verify::recovery::contains;
 
 /// The point's energy and its breakdown by meter, as used by one settlement.
@@ -43,25 +43,12 @@ pub(super) struct ExplanationInputs {
     /// The meter data of the final settlement, if it adjusted anything.
     pub(super) last: Option<MeterData>,
     pub(super) adjusted: Option<AdjustedInterval>,
+    /// The inputs of the interval's settlements in the replay.
+    replayed: Vec<SettlementRun>,
     /// The entry and reason, if the latest settlement was put on hold.
     held: Option<(u64, String)>,
     pub(super) issued: Option<Issued>,
     pub(super) deliveries: Map<(PointId, PointId), Delivery>,
-}
-
-/// The leaves of the next batch.
-fn next_batch(
-    entries: &mut Peekable<impl Iterator<Item = Result<IndexedEntry, EntriesError>>>,
-) -> Result<Vec<IndexedEntry>, EntriesError> {
-    let begins_batch = |entry: &Result<IndexedEntry, _>| {
-        let entry = entry.as_ref().map(|indexed| &indexed.entry);
-        entry.is_ok_and(Entry::begins_batch)
-    };
-    let mut batch = Vec::new();
-    while let Some(entry) = entries.next_if(|entry| batch.is_empty() || !begins_batch(entry)) {
-        batch.push(entry?);
-    }
-    Ok(batch)
 }
 
 /// The settlement run that produced this leaf, if it is a point's leaf for the interval.
@@ -120,6 +107,7 @@ impl ExplanationInputs {
             settled: None,
             last: None,
             adjusted: None,
+            replayed: Vec::new(),
             held: None,
             issued: None,
             deliveries: Map::new(),
@@ -148,6 +136,14 @@ impl ExplanationInputs {
     /// The state after the last replayed batch.
     pub(super) fn state(&self) -> &State {
         self.ledger.state()
+    }
+
+    /// The replay's inputs to the settlement that these leaves record.
+    pub(super) fn replayed(&self, settled: &SettledInterval) -> Option<&SettlementRun> {
+        let adjusted = self.adjusted.as_ref();
+        let is_final = adjusted.is_some_and(|it| it.entry == settled.entry);
+        let run = if is_final { Run::Final } else { Run::Initial };
+        self.replayed.iter().find(|it| it.run == run)
     }
 
     /// The error to report if the interval is on hold.
@@ -199,8 +195,10 @@ impl ExplanationInputs {
         let first = batch.first().map_or(0, |first| first.index);
         let replayed = self
             .ledger
-            .replay_entries(batch.iter().map(|leaf| &leaf.entry));
-        replayed.map_err(|_| ExplainError::Malformed(first))?;
+            .replay_settlements(batch.iter().map(|leaf| &leaf.entry));
+        let (_, runs) = replayed.map_err(|_| ExplainError::Malformed(first))?;
+        self.replayed
+            .extend(runs.into_iter().filter(|it| it.interval == self.interval));
         self.scan(batch)
     }
 

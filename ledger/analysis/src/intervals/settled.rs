@@ -1,4 +1,4 @@
-//! An interval's recorded settlement, and the reconstruction of its inputs.
+//! An interval's recorded settlement, and how it differs from a recomputed one.
 
 use crate::intervals::{AdjustedInterval, AdjustedPoint};
 use std::collections::BTreeMap;
@@ -9,13 +9,9 @@ use wattle_formats::export::IndexedEntry;
 use wattle_formats::registration::{MeterKind, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
-use wattle_market::points::Points;
 use wattle_market::settlement::supply::SupplyDelivery;
-use wattle_market::settlement::supply::settle_within;
 use wattle_market::settlement::{
-    Account, ConnectionEnergy, EstimateLimits, ForwardPosition, MeteredEnergy, OwnFeedIn,
-    ParkTerms, PointInput, PointSettlement, PointTerms, PoolRule, PostingKind, Settlement,
-    SolarRules,
+    Account, ParkTerms, PointSettlement, PointTerms, PostingKind, Settlement,
 };
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_ordered::Map;
@@ -201,164 +197,9 @@ impl SettledPoint {
             .find(|(kind, _)| *kind == PostingKind::Forward);
         forward.map_or(Money::ZERO, |(_, amount)| *amount)
     }
-
-    /// Reconstructs inputs that settle to this line, or `None` if the line is inconsistent. A line
-    /// does not store every meter's energy: if a battery both charged and discharged in the
-    /// interval, both values may be too small by the same amount, which does not affect the line.
-    pub fn restored_input(&self) -> Option<PointInput> {
-        let line = &self.line;
-        let green = &line.green;
-        let generation = WattHours(green.total().try_into().ok()?);
-        let taken = generation.checked_sub(line.net)?.checked_sub(line.load)?;
-
-        let is_all_stored = green.self_used.checked_add(green.stored)? == generation;
-        let charge = if is_all_stored {
-            green.stored.max(taken)
-        } else {
-            green.stored
-        };
-        let discharge = if line.load == WattHours::ZERO {
-            WattHours::ZERO
-        } else {
-            charge.checked_sub(taken)?
-        };
-
-        let contracted = line.contracted;
-        Some(PointInput {
-            terms: self.terms,
-            position: ForwardPosition {
-                sold: contracted.positive_part(),
-                bought: WattHours::ZERO.checked_sub(contracted)?.positive_part(),
-                cash: self.forward_cash(),
-            },
-            energy: MeteredEnergy {
-                generation,
-                load: line.load,
-                charge,
-                discharge,
-                connection: Some(ConnectionEnergy {
-                    import: line.need,
-                    export: line.surplus,
-                }),
-                actual: line.actual,
-            },
-        })
-    }
 }
 
 impl SettledInterval {
-    /// The rules of edition 10, as far as the result shows them.
-    fn restored_solar_rules(&self) -> SolarRules {
-        let untraded = |it: &SettledPoint| {
-            it.line.sent.0 > it.line.green.surplus.0 - it.line.unmatched.green.0
-        };
-        let mut rules = SolarRules::default();
-        rules.is_active = true;
-        rules.certifies_untraded = self
-            .points
-            .values()
-            .any(|it| it.line.cancelled > it.line.received || untraded(it));
-
-        for (point, own) in &self.points {
-            let feed_in = own.line.feed_in(own.terms.retail, self.terms.export);
-            let feed_in = feed_in.filter(|it| *it != self.terms.feed_in);
-            rules
-                .feed_in
-                .extend(feed_in.map(|it| OwnFeedIn::new(*point, it, true)));
-            if !own.terms.enrolled && !untraded(own) {
-                rules.withholders.push(*point);
-            }
-        }
-        rules
-    }
-
-    /// What a settlement depended on besides its leaves. The limits on estimates depend on the
-    /// whole month, so all is read off the result: the pool's price and size, and the points that
-    /// were spared a deduction.
-    pub(crate) fn restored_limits(&self, rule: PoolRule) -> EstimateLimits {
-        let mut limits = EstimateLimits::default();
-        if !rule.is_metered() {
-            return limits;
-        }
-
-        limits.solar = self.restored_solar_rules();
-        let is_estimated = |point: &SettledPoint| !point.line.actual;
-        if self
-            .points
-            .values()
-            .all(|it| it.line.actual && it.terms.enrolled)
-            && limits.solar.feed_in.is_empty()
-        {
-            return limits;
-        }
-
-        let settle = |limits: &EstimateLimits| {
-            settle_within(
-                rule,
-                &self.terms,
-                &self.restored_inputs()?,
-                &self.deliveries(),
-                limits,
-            )
-            .ok()
-        };
-        let mut again = settle(&limits);
-        let has_other_price = |again: &Option<Settlement>| {
-            again
-                .as_ref()
-                .is_some_and(|it| it.pool_price != self.pool_price)
-        };
-        if has_other_price(&again) {
-            let outside = self
-                .points
-                .iter()
-                .filter(|(_, it)| is_estimated(it) && !it.terms.enrolled);
-            limits.solar.non_bidders = outside.map(|(point, _)| *point).collect();
-            again = settle(&limits);
-        }
-        if has_other_price(&again) {
-            limits.pool_price = self.pool_price;
-            again = settle(&limits);
-        }
-        if again
-            .as_ref()
-            .is_some_and(|it| it.pool_volume > self.pool_volume)
-        {
-            limits.pool_max = Some(self.pool_volume);
-            again = settle(&limits);
-        }
-
-        let lines = again.iter().flat_map(|it| it.points.values());
-        let spared = self
-            .points
-            .iter()
-            .zip(lines)
-            .filter(|((_, own), line)| is_estimated(own) && own.line.credit > line.credit);
-        limits.exempt = spared.map(|((point, _), _)| *point).collect();
-        limits
-    }
-
-    /// Inputs that settle to these leaves with the [deliveries](Self::deliveries);
-    /// none where a line contradicts itself.
-    pub fn restored_inputs(&self) -> Option<Points<PointInput>> {
-        let restored = |(point, settled): (&PointId, &SettledPoint)| {
-            let mut input = settled.restored_input()?;
-            for delivery in self.supplied.get(point).into_iter().flatten() {
-                let (energy, cash) = delivery.sold_by(*point);
-                let position = &mut input.position;
-                let opposite = if energy > 0 {
-                    &mut position.bought
-                } else {
-                    &mut position.sold
-                };
-                *opposite = opposite.checked_add(delivery.energy)?;
-                position.cash = position.cash.checked_sub(Money(cash.try_into().ok()?))?;
-            }
-            Some((*point, input))
-        };
-        self.points.iter().map(restored).collect()
-    }
-
     /// Each contract delivery once.
     pub fn deliveries(&self) -> Vec<SupplyDelivery> {
         self.supplied

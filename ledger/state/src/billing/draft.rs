@@ -5,6 +5,7 @@ use super::{Range, keys, narrow, wide};
 use crate::journal::AccountId;
 use crate::ledger::Ledger;
 use crate::runs::FinalRun;
+use crate::settlement::RunObserver;
 use crate::{Facts, State};
 use std::collections::BTreeMap;
 use wattle_formats::bill::Bill;
@@ -115,7 +116,12 @@ impl Rehearsal {
         state.clock_mut().time = time.max(state.clock().time);
         let mut run = FinalRun::of_draft(false);
         while let Some(due) = state.due() {
-            state.perform_due(due, &mut run, &mut Facts::new());
+            state.perform_due(
+                due,
+                &mut run,
+                &mut RunObserver::default(),
+                &mut Facts::new(),
+            );
         }
     }
 
@@ -273,7 +279,7 @@ impl State {
             if at == next.max(first) {
                 gaps = self.gaps(range);
             }
-            self.run_final(at, run, &mut derived);
+            self.run_final(at, run, &mut RunObserver::default(), &mut derived);
             observe(at, &derived);
 
             derived.retain(|(_, fact)| is_monthly(fact));

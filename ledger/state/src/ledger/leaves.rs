@@ -1,6 +1,7 @@
 //! Replays a batch from its leaves, as a node does when it catches up from a peer's history.
 
 use super::{Applied, BatchRefusal, Ledger, Slot};
+use crate::settlement::{RunObserver, SettlementRun};
 use wattle_formats::batch::SignedHeader;
 use wattle_formats::codec::CodecError;
 use wattle_formats::entry::{Dropped, Entry};
@@ -65,6 +66,21 @@ impl Ledger {
         entries: impl Iterator<Item = &'a Entry> + Clone,
     ) -> Result<Applied, LeavesError> {
         self.replay_hashed(entries, &[])
+    }
+
+    /// Like [`Ledger::replay_entries`], but also returns the inputs of the batch's settlements. An
+    /// initial settlement that the final one leaves standing is returned again, as the last.
+    ///
+    /// # Errors
+    /// Any [`LeavesError`] but [`LeavesError::Differs`].
+    pub fn replay_settlements<'a>(
+        &mut self,
+        entries: impl Iterator<Item = &'a Entry> + Clone,
+    ) -> Result<(Applied, Vec<SettlementRun>), LeavesError> {
+        self.observer = RunObserver::collecting();
+        let applied = self.replay_entries(entries);
+        let runs = std::mem::take(&mut self.observer).into_runs();
+        Ok((applied?, runs))
     }
 
     /// Like [`Ledger::replay_entries`], but reuses the hash of each recorded leaf that the replay

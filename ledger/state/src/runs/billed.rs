@@ -3,7 +3,7 @@
 use super::{Outcome, PricedInputs};
 use crate::billing::{FinalPeriod, PointEnergy};
 use crate::certificates::LastRun;
-use crate::settlement::advance_to_point;
+use crate::settlement::{RunObserver, advance_to_point};
 use crate::{Facts, State};
 use wattle_formats::derived::Run;
 use wattle_formats::registration::MeterKind;
@@ -59,9 +59,10 @@ impl State {
         &mut self,
         at: DeliveryInterval,
         run: &mut FinalRun,
+        observer: &mut RunObserver,
         facts: &mut Facts,
     ) -> (Outcome, Option<LastRun>) {
-        let result = self.try_adjust_billed(at, run, facts);
+        let result = self.try_adjust_billed(at, run, observer, facts);
         self.forget_fixed_energy(at);
         result.unwrap_or_else(|reason| {
             let kept = self
@@ -77,6 +78,7 @@ impl State {
         &mut self,
         at: DeliveryInterval,
         run: &mut FinalRun,
+        observer: &mut RunObserver,
         facts: &mut Facts,
     ) -> Result<(Outcome, Option<LastRun>), String> {
         let has_adjustments = run.has_adjustments;
@@ -129,6 +131,7 @@ impl State {
             .collect();
         self.count_energy(at, &energies, false);
         self.count_lines(at, &park, &inputs, &settled, &deliveries, &rules.limits);
+        observer.observe(|| Some(self.describe_run(at, Run::Final, park, inputs.clone(), rules)));
 
         Ok((
             outcome,
