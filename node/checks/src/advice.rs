@@ -49,7 +49,8 @@ impl Warning {
             let retail = mean(&|leg| grid_price(leg.point, leg.interval, (registry, genesis)))?;
             return (delivered > retail).then_some(Warning::AboveRetail(delivered, retail));
         }
-        let feed_in = mean(&|leg| Some(schedule.terms(leg.interval).feed_in))?;
+        let feed_in =
+            mean(&|leg| Some(registry.terms_of(leg.point, leg.interval, genesis).feed_in))?;
         if limit < feed_in {
             return Some(Warning::BelowFeedIn(limit, feed_in));
         }

@@ -6,7 +6,7 @@
 //! - `time`: clock steps, and ledger time that is on hold or ahead
 //! - `order`: orders that the ledger would reject, or that look like typing errors
 //! - `advice`: how a limit compares with the grid's prices
-//! - `price`: what energy costs at a point, and what an order can cost at most
+//! - `price`: what energy costs at a point and in the pool, and what an order can cost at most
 //! - `price_change`: old and new prices, and likely typing errors
 //! - `draft`, `energy_balance`: draft bills with flags; `billing`: the remedy for each
 //! - `reconciliation`: closed and drafted months, from the books and a state

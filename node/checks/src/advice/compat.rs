@@ -10,7 +10,7 @@ use crate::price::grid_price;
 
 /// A buy limit whose delivered price is at least 10% below the retail price, if the park's price
 /// bounds allow one.
-#[deprecated(note = "use `price::pool_forecast`")]
+#[deprecated(note = "use `price::PoolHistory::expected`")]
 pub fn suggested_limit(
     point: PointId,
     at: DeliveryInterval,

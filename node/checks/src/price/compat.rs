@@ -19,11 +19,22 @@ pub fn cover_prices(
 }
 
 /// The expected pool price, if the point has a retail price.
-#[deprecated(note = "use `pool_forecast`; the price is the same for every point")]
+#[deprecated(note = "use `PoolHistory::expected`; the price is the same for every point")]
 pub fn expected_pool_price(
     point: PointId,
     interval: DeliveryInterval,
     park @ (registry, genesis): (&Registry, &Genesis),
 ) -> Option<Price> {
-    super::grid_price(point, interval, park).and(super::pool_forecast(interval, registry, genesis))
+    super::grid_price(point, interval, park)
+        .and(super::ratings::solar_price(interval, registry, genesis))
+}
+
+/// The pool price that the ratings suggest.
+#[deprecated(note = "ignores the pool's recent prices; use `PoolHistory::expected`")]
+pub fn pool_forecast(
+    interval: DeliveryInterval,
+    registry: &Registry,
+    genesis: &Genesis,
+) -> Option<Price> {
+    super::ratings::solar_price(interval, registry, genesis)
 }

@@ -30,6 +30,8 @@ impl Registry {
     /// The range of the current and the latest feed-in and retail prices.
     pub fn price_range(&self) -> PriceRange {
         let mut prices = Vec::from_iter(self.fixed_terms.last().map(|row| row.terms.feed_in));
+        let own = self.leases().into_iter().flat_map(|it| &it.feed_in_prices);
+        prices.extend(own.filter_map(|(_, _, price)| *price));
         let spot = self
             .spot
             .as_ref()

@@ -12,7 +12,7 @@ use super::Extent;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct LogPage {
-    /// One line for each entry, oldest first.
+    /// One line for each entry, or for each in the participant's view, oldest first.
     pub lines: Vec<LogLine>,
     /// The `from` of the next request, which any node can answer.
     pub next: u64,

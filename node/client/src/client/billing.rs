@@ -69,10 +69,34 @@ impl Client {
         language: &str,
         restores: Option<u64>,
     ) -> Result<LogPage, ClientError> {
+        self.page_of_log(from, language, restores, None)
+    }
+
+    /// Like [`Client::log_page`], with only the entries of a participant's view, which that
+    /// participant may read too. The node does not wait for a new entry.
+    pub fn view_page(
+        &self,
+        participant: ParticipantId,
+        from: u64,
+        language: &str,
+        restores: Option<u64>,
+    ) -> Result<LogPage, ClientError> {
+        self.page_of_log(from, language, restores, Some(participant))
+    }
+
+    fn page_of_log(
+        &self,
+        from: u64,
+        language: &str,
+        restores: Option<u64>,
+        participant: Option<ParticipantId>,
+    ) -> Result<LogPage, ClientError> {
         let wait_ms = self.timeout.as_millis() / 2;
+        let view = participant.map(|it| format!("&participant={it}"));
         let follow = restores.map(|it| format!("&restores={it}&wait_ms={wait_ms}"));
         let target = format!(
-            "/v1/log?from={from}&lang={language}{}",
+            "/v1/log?from={from}&lang={language}{}{}",
+            view.unwrap_or_default(),
             follow.unwrap_or_default()
         );
 
