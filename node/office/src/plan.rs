@@ -191,6 +191,8 @@ pub enum DoubtCode {
     OfferAboveSurplus,
     /// A capacity charge would be divided by ratings that nobody stated.
     AssumedCapacity,
+    /// The park's prices would override a plant's own feed-in price.
+    OwnFeedInOverridden,
 }
 
 impl DoubtCode {

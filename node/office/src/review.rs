@@ -5,6 +5,7 @@
 
 mod demand;
 mod effect;
+mod feed_in;
 mod money;
 mod prices;
 mod registers;
@@ -243,6 +244,7 @@ pub(crate) fn examine(
     for statement in &statements {
         examiner.statement(statement)?;
     }
+    examiner.feed_in_prices();
     examiner.notes();
     examiner.collateral();
     for reason in reasons {

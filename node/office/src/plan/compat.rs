@@ -1,12 +1,15 @@
 //! Deprecated planners, whose plans include the doubts that the review now raises.
 
+use wattle_checks::price::PoolHistory;
 use wattle_client::api::BillingStatus;
 use wattle_formats::bill::Note;
 use wattle_formats::event::{Action, OrderChange, OrderItem};
 use wattle_formats::supply::SupplyOffer;
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::joint::Leg;
+use wattle_market::order::Side;
 use wattle_market::point::PointId;
-use wattle_market::units::Money;
+use wattle_market::units::{Money, Price};
 use wattle_reports::account::Customer;
 
 use super::contract::{self, OfferRequest};
@@ -156,4 +159,15 @@ pub fn block(point: PointId, legs: &[Leg], limit: Money, park: Park<'_>) -> Resu
     let mut plan = order::submit_block(point, legs, (limit, None), park)?;
     plan.obstacle = None;
     examined(plan, park, &FetchedRecords::default())
+}
+
+/// The pool price that the ratings suggest, or the point's own alternative at the grid.
+#[deprecated(note = "ignores the pool's recent prices; use `order::pool_limit`")]
+pub fn suggested_limit(
+    point: PointId,
+    at: DeliveryInterval,
+    side: Side,
+    park: Park<'_>,
+) -> Option<Price> {
+    order::pool_limit(point, at, side, &PoolHistory::default(), park)
 }

@@ -5,7 +5,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::collateral::bundle_collateral;
 
 use wattle_checks::order::{self, CheckTime, OrderRefusal};
-use wattle_checks::price::{grid_price, pool_forecast, worst_case};
+use wattle_checks::price::{PoolHistory, PriceSource, grid_price, worst_case};
 use wattle_client::api::{MeasuredInterval, OpenOrder};
 use wattle_formats::event::{Action, OrderChange, OrderId, OrderItem, OrderWithMinimum};
 use wattle_formats::registration::{MeterKind, ParticipantId, RuleSet};
@@ -25,7 +25,7 @@ use super::{Doubt, DoubtCode, Plan, Refusal};
 use crate::Park;
 
 #[allow(deprecated)]
-pub use super::compat::{block, change, place};
+pub use super::compat::{block, change, place, suggested_limit};
 
 /// Who orders, as far as that is known.
 #[derive(Debug, Clone, Copy)]
@@ -39,6 +39,8 @@ pub struct Trader<'a> {
     pub funds: Option<(&'a [OpenOrder], Money)>,
     /// The selling point's last week, and its holder's solar contracts.
     pub output: Option<(&'a [MeasuredInterval], &'a [SupplyContract])>,
+    /// The pool's recent prices. Without them, its price is estimated from ratings.
+    pub pool: Option<&'a PoolHistory>,
 }
 
 impl<'a> Trader<'a> {
@@ -49,6 +51,7 @@ impl<'a> Trader<'a> {
             participant,
             funds: None,
             output: None,
+            pool: None,
         }
     }
 }
@@ -73,7 +76,7 @@ pub fn submit(
     park: Park<'_>,
 ) -> Plan {
     let mut plan = check(items, &[], trader, park);
-    let expected = pool_price_text(items, park);
+    let expected = pool_price_text(items, trader.pool.unwrap_or(&PoolHistory::default()), park);
     let expected =
         expected.unwrap_or_else(|| tr!("none, because the grid is cheaper at that time"));
     plan.show(tr!("Expected pool price"), expected);
@@ -86,14 +89,12 @@ pub fn submit(
     plan
 }
 
-/// Doubts an offer that its point is unlikely to deliver. A battery can deliver at any time.
+/// Doubts an offer that its point is unlikely to deliver.
 fn shortfall_doubt(item: &OrderItem, trader: Trader<'_>, park: Park<'_>) -> Option<Doubt> {
     let (recent, contracts) = trader.output.filter(|_| item.side == Side::Sell)?;
     let at = item.interval;
     let mut meters = park.registry.meters.iter();
-    if meters.any(|it| it.point == item.point && it.kind == MeterKind::Discharge) {
-        return None;
-    }
+    let has_battery = meters.any(|it| it.point == item.point && it.kind == MeterKind::Discharge);
 
     let known = park
         .registry
@@ -111,7 +112,12 @@ fn shortfall_doubt(item: &OrderItem, trader: Trader<'_>, park: Park<'_>) -> Opti
     let offered =
         WattHours(beside.fold(item.quantity.0, |sum, it| sum.saturating_add(it.quantity.0)));
 
-    let cause = if is_dark {
+    let cause = if has_battery && measured.is_none_or(|it| it < offered) {
+        tr!(
+            "in the last week, this point did not deliver that much at that time, so its battery \
+             must run under wattle agent run, or be set to discharge"
+        )
+    } else if is_dark {
         tr!("the sun is down")
     } else if most < offered {
         tr!(
@@ -132,14 +138,16 @@ fn shortfall_doubt(item: &OrderItem, trader: Trader<'_>, park: Park<'_>) -> Opti
 }
 
 /// The expected pool price, or the point's own alternative at the grid if that is better.
-pub fn suggested_limit(
+pub fn pool_limit(
     point: PointId,
     at: DeliveryInterval,
     side: Side,
+    pool: &PoolHistory,
     park: Park<'_>,
 ) -> Option<Price> {
     let alternative = grid_alternative(point, at, side, park)?;
-    let expected = pool_forecast(at, park.registry, park.genesis).unwrap_or(alternative);
+    let expected = pool.expected(at, park.registry, park.genesis);
+    let expected = expected.map_or(alternative, |it| it.price);
     let bounds = park.registry.bounds;
     let expected = bounds.map_or(expected, |it| expected.max(it.floor).min(it.cap));
     let limit = match side {
@@ -164,12 +172,14 @@ pub(super) fn grid_alternative(
     }
 }
 
-/// The range of the pool prices that are expected in the orders' intervals.
-fn pool_price_text(items: &[OrderItem], park: Park<'_>) -> Option<String> {
-    let expected = |it: &OrderItem| pool_forecast(it.interval, park.registry, park.genesis);
-    let prices = || items.iter().filter_map(expected);
+/// The range of the pool prices that are expected in the orders' intervals, and its source.
+fn pool_price_text(items: &[OrderItem], pool: &PoolHistory, park: Park<'_>) -> Option<String> {
+    let expected = |it: &OrderItem| pool.expected(it.interval, park.registry, park.genesis);
+    let expected = Vec::from_iter(items.iter().filter_map(expected));
+    let prices = || expected.iter().map(|it| it.price);
     let (lowest, highest) = prices().min().zip(prices().max())?;
-    Some(if lowest == highest {
+
+    let range = if lowest == highest {
         shown::unit_price(lowest)
     } else {
         tr!(
@@ -177,7 +187,9 @@ fn pool_price_text(items: &[OrderItem], park: Park<'_>) -> Option<String> {
             shown::price(lowest),
             shown::unit_price(highest)
         )
-    })
+    };
+    let source = PriceSource::text_of_all(expected.iter().map(|it| it.source))?;
+    Some(tr!("{0} ({1})", range, source))
 }
 
 /// Uses the plain action unless an execution condition requires another.

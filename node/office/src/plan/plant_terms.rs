@@ -69,28 +69,17 @@ pub fn default_reason() -> String {
 
 /// Sets some plants' own prices, after lowering the export price to the lowest of them.
 pub fn feed_in(prices: &[FeedInPrice], park: Park<'_>) -> Result<Plan, Refusal> {
-    let mut plan = Plan::default();
     for own in prices {
-        let shared = checked_park_price(own, park)?;
-        let old = park.registry.own_feed_in(own.point, own.from);
-        plan.show(
-            tr!("Feed-in price of {}", point_name(own.point)),
-            tr!(
-                "{0} → {1} from {2}",
-                shown::price(old.unwrap_or(shared)),
-                shown::unit_price(own.price.unwrap_or(shared)),
-                park.time(own.from)
-            ),
-        );
+        check_park_price(own, park)?;
     }
 
-    plan.actions = lower_export_price(prices, park);
+    let mut plan = Plan::of(lower_export_price(prices, park));
     plan.actions.extend(prices.iter().map(FeedInPrice::action));
     Ok(plan)
 }
 
-/// The park's feed-in price, which a plant's own must not exceed.
-fn checked_park_price(own: &FeedInPrice, park: Park<'_>) -> Result<Price, Refusal> {
+/// A plant's own feed-in price must not exceed the park's.
+pub(super) fn check_park_price(own: &FeedInPrice, park: Park<'_>) -> Result<(), Refusal> {
     if !park.registry.shares_solar(own.from) {
         return Err(Refusal::new(
             tr!(
@@ -116,7 +105,7 @@ fn checked_park_price(own: &FeedInPrice, park: Park<'_>) -> Result<Price, Refusa
                 "give the park the highest price with wattle registrar terms set, and the other plants their own"
             ),
         )),
-        _ => Ok(shared),
+        _ => Ok(()),
     }
 }
 

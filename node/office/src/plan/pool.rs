@@ -3,7 +3,7 @@
 //! Limits cannot move the pool price, so they can only remove trades.
 
 use tr::tr;
-use wattle_checks::price::{grid_price, pool_forecast};
+use wattle_checks::price::{PoolHistory, PriceSource, grid_price};
 use wattle_client::api::{RegisteredPoint, SettledLine};
 use wattle_formats::event::{Action, ScheduleEntry};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
@@ -26,6 +26,7 @@ const DAYTIME: std::ops::Range<u8> = 8..16;
 pub struct Participation {
     point: RegisteredPoint,
     schedule: Vec<ScheduleEntry>,
+    pool: PoolHistory,
 }
 
 impl Participation {
@@ -34,12 +35,21 @@ impl Participation {
         Participation {
             point: point.clone(),
             schedule: schedule.to_vec(),
+            pool: PoolHistory::default(),
         }
+    }
+
+    /// Adds the pool's recent prices. Without them, its prices are estimated from ratings.
+    #[must_use]
+    pub fn with_pool(self, pool: PoolHistory) -> Participation {
+        Participation { pool, ..self }
     }
 
     /// Whether the settings after these actions exclude any trade.
     pub fn is_limited_by(&self, actions: &[Action]) -> bool {
-        let Participation { point, schedule } = self.after(actions);
+        let Participation {
+            point, schedule, ..
+        } = self.after(actions);
         !point.enrolled
             || point.ask_limit > Price::ZERO
             || point.bid_limit.is_some()
@@ -125,7 +135,8 @@ impl Participation {
         };
 
         let lost_margin = |at| {
-            let price = pool_forecast(at, park.registry, park.genesis)?;
+            let expected = self.pool.expected(at, park.registry, park.genesis)?;
+            let price = expected.price;
             let grid = grid_alternative(self.point.point.id, at, side, park)?;
             let margin = match side {
                 Side::Buy => grid.0 - price.0,
@@ -142,20 +153,23 @@ impl Participation {
                 }
                 Side::Sell => margin,
             })
+            .map(|margin| (margin, expected.source))
         };
 
-        let margins: Vec<i64> = hours.filter(is_daytime).filter_map(lost_margin).collect();
+        let (margins, sources): (Vec<i64>, Vec<_>) =
+            hours.filter(is_daytime).filter_map(lost_margin).unzip();
         let mean = margins
             .iter()
             .sum::<i64>()
             .checked_div(margins.len() as i64)?;
-        Some(tr!(
+        let loss = tr!(
             "about {0} CNY on each kWh that you would trade, in {1} of next week's {2} daytime \
              hours",
             shown::average(Price(mean)),
             margins.len(),
             7 * DAYTIME.len()
-        ))
+        );
+        Some(tr!("{0} ({1})", loss, PriceSource::text_of_all(sources)?))
     }
 
     /// The loss uplift that a purchase within the park avoids.
@@ -186,7 +200,7 @@ impl Participation {
             return None;
         }
 
-        let terms = park.registry.price_schedule(park.genesis).terms(at);
+        let terms = park.registry.terms_of(settled.point, at, park.genesis);
         let parts = [
             (
                 pool.green,

@@ -174,10 +174,10 @@ pub(super) fn plan_feed_in(
         let recorded = [from, LATEST].map(|at| park.registry.own_feed_in(point.id, at));
         if seen.insert(point.id) && !recorded.contains(&price) {
             let own = FeedInPrice::new(point.id, from, price, reason.clone());
-            let mut alone = plant_terms::feed_in(std::slice::from_ref(&own), park)
-                .map_err(|it| it.on_line(line.line))?;
-            let (label, change) = alone.preview.remove(0);
-            sources.push((line.line, tr!("{0}: {1}", label, change)));
+            plant_terms::check_park_price(&own, park).map_err(|it| it.on_line(line.line))?;
+            let label = tr!("Feed-in price of {}", point_name(point.id));
+            let text = price.map_or_else(|| tr!("the park's terms"), shown::unit_price);
+            sources.push((line.line, tr!("{0}: {1}", label, text)));
             prices.push(own);
         }
     }
