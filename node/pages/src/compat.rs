@@ -5,6 +5,7 @@ pub mod chart;
 pub mod day;
 pub(crate) mod home;
 pub mod month;
+pub(crate) mod trade;
 
 pub(crate) mod root {
     pub use crate::enable_translation as speak;

@@ -1,6 +1,6 @@
 //! The Trade page: automatic trading, orders, fills and solar contracts.
 //!
-//! Each form leads to a [`review`], which checks the input and embeds the actions to sign.
+//! Each form leads to a [review](form_review), which checks the input and embeds the actions to sign.
 
 mod automatic;
 mod contracts;
@@ -8,6 +8,8 @@ mod fields;
 mod open;
 pub(crate) mod order;
 
+#[allow(deprecated)]
+pub use crate::compat::trade::{Review, review};
 pub use fields::Fields;
 
 use std::collections::BTreeMap;
@@ -15,7 +17,7 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::order::CheckTime;
-use wattle_checks::price::grid_price;
+use wattle_checks::price::{PoolHistory, grid_price};
 use wattle_client::api::{OpenOrder, PoolSchedule, RegisteredPoint, Registry, Trade};
 use wattle_formats::browser::BrowserLimits;
 use wattle_formats::genesis::Genesis;
@@ -23,7 +25,6 @@ use wattle_formats::registration::ParticipantId;
 use wattle_formats::supply::SupplyContract;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
-use wattle_market::settlement::ParkTerms;
 use wattle_market::units::{Money, Price};
 use wattle_office::plan::Plan;
 use wattle_office::plan::order::Trader;
@@ -74,7 +75,7 @@ pub struct Account {
 }
 
 /// Turns a form's input into a page that signs it, or says why the input is invalid.
-pub type Review = fn(&Account, &Fields) -> Result<Content, String>;
+pub type FormReview = fn(&Account, &Fields, &PoolHistory) -> Result<Content, String>;
 
 /// What the page shows of the park's market.
 #[derive(Debug, Default)]
@@ -92,6 +93,8 @@ pub struct Market {
     pub surplus: wattle_client::api::Surplus,
     /// The neighbors' offer that would save the tenant the most.
     pub offer: Option<wattle_reports::offers::Offer>,
+    /// The pool's recent prices.
+    pub pool: PoolHistory,
 }
 
 /// The page without the order book and the estimates.
@@ -118,6 +121,7 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
         estimates,
         surplus,
         offer,
+        pool,
     } = market;
     let title = tr!("Trade");
     let Some(point) = account.point(fields).ok().or(account.points.first()) else {
@@ -136,8 +140,14 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
         .map(AccountSummary::order_funds)
         .unwrap_or_default();
     let now = DeliveryInterval::containing(account.now.time);
-    let spare =
-        wattle_reports::surplus::document(&surplus, id, now, &account.registry, &account.genesis);
+    let spare = wattle_reports::surplus::spare_hours(
+        &surplus,
+        &pool,
+        id,
+        now,
+        &account.registry,
+        &account.genesis,
+    );
     let halted = html! { p { (tr!("The park office has suspended orders.")) } };
     let read_only = html! { p { (tr!("Only {} can trade for this account.", account.name)) } };
     let body = html! {
@@ -156,17 +166,17 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
             } }
         }
         fieldset.trade disabled[account.is_office] {
-            (automatic::card(account, point))
+            (automatic::card(account, point, &pool))
             @if let Some(spare) = spare { section #surplus { h2 { (spare.title) } (spare.body()) } }
             div.cards {
-                (order::card(account, point, fields))
+                (order::card(account, point, fields, &pool))
                 div.stack {
                     (open::orders(account, id, fields.text("done")))
                     (open::fills(account, id, &fills))
                 }
             }
             (market::outlook(&ahead, account.offset()))
-            (contracts::card(account, point, &estimates))
+            (contracts::card(account, point, &estimates, &pool))
         }
         @if !auctions.is_empty() { (market::auctions(&auctions, account.offset())) }
     };
@@ -174,12 +184,12 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
 }
 
 /// The review for the form of this name.
-pub fn review(form: &str) -> Option<Review> {
+pub fn form_review(form: &str) -> Option<FormReview> {
     Some(match form {
         "limits" => automatic::review_limits,
         "schedule" => automatic::review_schedule,
         "order" => order::review,
-        "amend" => open::review,
+        "amend" => |account, fields, _| open::review(account, fields),
         "contract" => contracts::review,
         _ => return None,
     })
@@ -262,11 +272,7 @@ impl Account {
         grid_price(point, at, (&self.registry, &self.genesis))
     }
 
-    fn terms(&self, at: DeliveryInterval) -> ParkTerms {
-        self.registry.price_schedule(&self.genesis).terms(at)
-    }
-
-    /// A form that leads to the [`review`] of this name.
+    /// A form that leads to the [review](form_review) of this name.
     fn form(&self, name: &str, point: PointId, button: String, inputs: Markup) -> Markup {
         html! { form.form data-direct action=(self.path(&format!("/{name}"))) {
             input type="hidden" name="point" value=(point.0);

@@ -1,4 +1,4 @@
-//! Released names of items that have been renamed, and superseded items.
+//! Released items that have been renamed or superseded.
 
 mod figures;
 
@@ -12,4 +12,26 @@ pub(crate) mod root {
 
 pub(crate) mod savings {
     pub use crate::savings::ConsumptionChange as Unused;
+}
+
+pub(crate) mod surplus {
+    use wattle_checks::price::PoolHistory;
+    use wattle_client::api::{Registry, Surplus};
+    use wattle_formats::genesis::Genesis;
+    use wattle_market::interval::DeliveryInterval;
+    use wattle_market::point::PointId;
+    use wattle_words::document::Document;
+
+    /// The spare hours, at the pool prices that the ratings suggest.
+    #[deprecated(note = "ignores the pool's recent prices; use `spare_hours`")]
+    pub fn document(
+        surplus: &Surplus,
+        point: PointId,
+        now: DeliveryInterval,
+        registry: &Registry,
+        genesis: &Genesis,
+    ) -> Option<Document> {
+        let pool = PoolHistory::default();
+        crate::surplus::spare_hours(surplus, &pool, point, now, registry, genesis)
+    }
 }

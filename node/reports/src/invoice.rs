@@ -46,7 +46,7 @@ use crate::estimates::Estimates;
 use crate::footprint::Footprint;
 use crate::payment::Date;
 use crate::sheet::{Cell, Sheet};
-use crate::trading::MonthTerms;
+use crate::trading::{MonthTerms, Purchases};
 pub(crate) use document::charges;
 pub use document::{bundle, note_document};
 pub use explain::{Basis, Breakdown, Line};
@@ -119,9 +119,12 @@ pub struct Bill {
     /// Whether a neighbor's energy can come from a battery, and so is not certain to be solar.
     #[serde(skip)]
     has_batteries: bool,
-    /// The Wh that neighbors delivered, if the month's intervals or days are known.
+    /// What the meters took in, if the month's intervals or days are known.
     #[serde(skip)]
-    received: Option<i128>,
+    purchases: Option<Purchases>,
+    /// Whether [`Bill::add_days`] was called.
+    #[serde(skip)]
+    has_days: bool,
     /// The current options, because an old bill must not show a withdrawn code.
     #[serde(skip)]
     payment_options: PaymentOptions,
@@ -215,10 +218,7 @@ impl Bill {
         let settled =
             lines.map(|lines| SettlementSummary::of(lines, &invoice, registry, first, offset));
         let terms = MonthTerms::new(customer.id, last, Some(&invoice), registry);
-        let trading = match &settled {
-            Some(settled) => Some(terms.effects(&settled.usage)),
-            None => terms.billed_effects(&invoice),
-        };
+        let trading = terms.billed_effects(&invoice, settled.as_ref().map(|it| &it.usage));
         let lines = |monthly: Vec<Item>| match &invoice.billing {
             Some(details) => Some(items::billed(details, &monthly)),
             None => Some(items::rounded(
@@ -298,7 +298,8 @@ impl Bill {
             park: park.name.clone(),
             park_display_name: registry.display_name.clone(),
             payment_options: registry.payment_options(),
-            received: None,
+            purchases: None,
+            has_days: false,
             participant: customer.id,
             name: customer.name.clone(),
             buyer,

@@ -2,8 +2,9 @@
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::price::{grid_price, pool_forecast};
+use wattle_checks::price::{PoolHistory, grid_price};
 use wattle_client::api::{BookPeriod, OpenOrder, RegisteredPoint, Registry, SettledLine};
+use wattle_formats::books::narrow;
 use wattle_formats::genesis::Genesis;
 use wattle_market::exposure::energy_per_interval;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
@@ -44,6 +45,7 @@ pub struct Buyer<'a> {
     point: &'a RegisteredPoint,
     orders: &'a [OpenOrder],
     recent: &'a [SettledLine],
+    pool: Option<&'a PoolHistory>,
 }
 
 impl<'a> Buyer<'a> {
@@ -57,6 +59,16 @@ impl<'a> Buyer<'a> {
             point,
             orders,
             recent,
+            pool: None,
+        }
+    }
+
+    /// Adds the pool's recent prices. Without them, a point in the pool is shown no offer.
+    #[must_use]
+    pub fn with_pool(self, pool: &'a PoolHistory) -> Self {
+        Buyer {
+            pool: Some(pool),
+            ..self
         }
     }
 
@@ -107,9 +119,8 @@ impl<'a> Buyer<'a> {
 
         let grid = grid_price(point.id, at, (registry, genesis))?;
         let wheeling = registry.price_schedule(genesis).terms(at).wheeling;
-        let pool = pool_forecast(at, registry, genesis).filter(|_| self.point.enrolled);
-        let pool = pool.map_or(grid, |it| Price(it.0 + wheeling.0).min(grid));
-        let (need, own_price) = self.usual_purchase(at, grid, pool)?;
+        let need = self.usual_need(at)?;
+        let own_price = self.usual_price(at, grid, wheeling, registry, genesis)?;
 
         let rated = energy_per_interval(registry.lease(point, at).connection_w);
         let quantity = left.min(rated).min(need);
@@ -125,33 +136,51 @@ impl<'a> Buyer<'a> {
         })
     }
 
-    /// The least that the point needed at this time of day beyond its contracts, and the lowest
-    /// mean price of that, given the pool's share. `None` if its meters show no intervals.
-    fn usual_purchase(
-        &self,
-        at: DeliveryInterval,
-        grid: Price,
-        pool: Price,
-    ) -> Option<(WattHours, Price)> {
+    /// The point's lines for the intervals that its meters measured.
+    fn measured(&self) -> impl Iterator<Item = (DeliveryInterval, &PointSettlement)> {
         let own = self
             .recent
             .iter()
             .filter(|it| it.point == self.point.point.id);
-        let measured = own.filter_map(|it| Some((it.interval, &it.last()?.line)));
-        let measured = measured.filter(|it| it.1.actual);
-        let alike = measured.clone().filter(|it| is_same_time(it.0, at));
+        let lines = own.filter_map(|it| Some((it.interval, &it.last()?.line)));
+        lines.filter(|(_, line)| line.actual)
+    }
 
-        // Before the first whole day, the pool may turn out to supply everything.
-        let Some(need) = alike.clone().map(|it| it.1.tranches.need).min() else {
-            return Some((measured.map(|it| it.1.tranches.need).min()?, pool));
-        };
+    /// The least that the point needed beyond its contracts at this time of day, or at any time
+    /// before its first whole day. `None` if its meters show no intervals.
+    fn usual_need(&self, at: DeliveryInterval) -> Option<WattHours> {
+        let alike = self.measured().filter(|(past, _)| is_same_time(*past, at));
+        let least = alike.map(|(_, line)| line.tranches.need).min();
+        least.or_else(|| self.measured().map(|(_, line)| line.tranches.need).min())
+    }
 
-        let mean_price = |line: &PointSettlement| {
-            let saved = i128::from(line.pool.need.0) * i128::from(grid.0 - pool.0);
-            let saved = saved.checked_div(line.tranches.need.0.into())?;
-            Some(Price(grid.0 - i64::try_from(saved).ok()?))
+    /// The lowest mean price that the point paid to the pool and the grid together, on the days
+    /// with this interval's grid prices. `None` if there was no such day, because ratings do not
+    /// show what the pool would charge.
+    fn usual_price(
+        &self,
+        at: DeliveryInterval,
+        grid: Price,
+        wheeling: Price,
+        registry: &Registry,
+        genesis: &Genesis,
+    ) -> Option<Price> {
+        if !self.point.enrolled && self.point.scheduled.is_none() {
+            return Some(grid);
+        }
+
+        let mean_price = |(past, pool): (DeliveryInterval, Option<Price>)| {
+            let delivered = pool.map_or(grid, |it| Price(it.0 + wheeling.0).min(grid));
+            let own = self.measured().find(|(interval, _)| *interval == past);
+            // Without a need of its own on that day, the pool might have supplied everything.
+            let Some((_, line)) = own.filter(|(_, line)| line.tranches.need.0 > 0) else {
+                return delivered;
+            };
+            let saved = i128::from(line.pool.need.0) * i128::from(grid.0 - delivered.0);
+            Price(grid.0 - narrow(saved / i128::from(line.tranches.need.0)))
         };
-        Some((need, alike.filter_map(|it| mean_price(it.1)).min()?))
+        let days = self.pool?.comparable(at, registry, genesis);
+        days.into_iter().map(mean_price).min()
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tr::tr;
-use wattle_checks::price::{grid_price, pool_forecast};
+use wattle_checks::price::{PoolHistory, PriceSource, grid_price};
 use wattle_client::api::{Registry, Surplus};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::registration::ParticipantId;
@@ -15,6 +15,9 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 
 use crate::park::disclosure::CONTRIBUTORS_MIN;
+
+#[allow(deprecated)]
+pub use crate::compat::surplus::document;
 
 /// Less than this in an hour is not worth moving a load for.
 const SPARE_WH_MIN: i64 = 1_000;
@@ -66,8 +69,9 @@ pub fn by_hour(
 
 /// The spare hours in which solar power beats a point's lowest daytime grid price tomorrow. `None`
 /// in a park without plants.
-pub fn document(
+pub fn spare_hours(
     surplus: &Surplus,
+    pool: &PoolHistory,
     point: PointId,
     now: DeliveryInterval,
     registry: &Registry,
@@ -88,6 +92,7 @@ pub fn document(
     let by_day = lowest(DAYTIME);
 
     let mut hours = Vec::new();
+    let mut sources = Vec::new();
     let mut cheapest = None;
     let mut table = Table::of([
         tr!("Hour"),
@@ -98,12 +103,14 @@ pub fn document(
     for &(hour, energy) in &surplus.hours {
         let at = tomorrow.plus(u64::from(hour) * DeliveryInterval::PER_HOUR);
         let wheeling = registry.price_schedule(genesis).terms(at).wheeling;
-        let solar = pool_forecast(at, registry, genesis).map(|it| Price(it.0 + wheeling.0));
+        let expected = pool.expected(at, registry, genesis);
+        let solar = expected.map(|it| Price(it.price.0 + wheeling.0));
         let prices = solar.zip(grid_price(point, at, (registry, genesis)));
         let is_cheaper = |(solar, grid): &(Price, Price)| solar < grid && Some(*solar) < by_day;
         if let Some((solar, grid)) = prices.filter(is_cheaper) {
             cheapest = Some(solar.min(cheapest.unwrap_or(solar)));
             hours.push(hour);
+            sources.extend(expected.map(|it| it.source));
             table.row([
                 spans(&[hour]),
                 energy.map_or_else(|| tr!("some"), |it| shown::decimal(it.0.into(), 1_000, 0)),
@@ -129,6 +136,7 @@ pub fn document(
             "This energy found no buyer in recent days. Prices are tomorrow's, in CNY/kWh with \
              wheeling. The energy of fewer than three sellers stays private."
         )]);
+        document.notes(PriceSource::text_of_all(sources).map(|it| tr!("Solar prices are {}.", it)));
     }
     if surplus.has_unknown {
         document.text(tr!(

@@ -57,17 +57,26 @@ impl TradedEnergy {
         TradedEnergy::of(charges.iter().map(|it| (it.kind, it.energy, it.amount)))
     }
 
-    /// The sums of some settled intervals, with only the purchases that neighbors delivered.
+    /// The sums of some settled intervals, with only the energy that was delivered.
     pub fn of_totals(total: &Totals) -> TradedEnergy {
-        TradedEnergy::of_charges(&total.charges).delivered(total.received.into())
+        let purchased = total.day.purchased() - i128::from(total.day.restated.0);
+        TradedEnergy::of_charges(&total.charges).delivered(Purchases {
+            received: total.received.into(),
+            total: purchased,
+        })
     }
 
-    /// The grid supplies what a seller fails to deliver, which no line of the buyer's bill shows.
-    pub(crate) fn delivered(self, received: i128) -> TradedEnergy {
-        let undelivered = (self.bought - received).max(0);
+    /// Leaves out the purchases that never reached the meter, which no line of a bill shows. Either
+    /// the grid supplied them in a seller's place, or they were passed on: an unused order that the
+    /// pool resold, or a shortfall that it replaced.
+    pub(crate) fn delivered(self, metered: Purchases) -> TradedEnergy {
+        let missing = (self.bought - metered.received).max(0);
+        let replaced = (metered.total - metered.received - self.from_grid).clamp(0, missing);
+        let passed_on = missing - replaced;
         TradedEnergy {
-            bought: self.bought - undelivered,
-            from_grid: self.from_grid + undelivered,
+            bought: self.bought - missing,
+            sold: self.sold - passed_on.min(self.sold.max(0)),
+            from_grid: self.from_grid + replaced,
             ..self
         }
     }
@@ -80,6 +89,15 @@ impl TradedEnergy {
             .then(|| (tr!("Bought from neighbors"), kwh(self.bought)));
         sold.into_iter().chain(bought).collect()
     }
+}
+
+/// What a tenant's meters took in, in Wh.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Purchases {
+    /// From neighbors.
+    pub(crate) received: i128,
+    /// From neighbors and the grid.
+    pub(crate) total: i128,
 }
 
 /// The terms of one tenant and month that trading affects, besides the energy prices.
@@ -106,9 +124,8 @@ pub fn assess(
         let invoice = invoices.iter().find(|it| it.month == month.month());
         let terms = MonthTerms::new(participant, month.last, invoice, registry);
         for part in parts {
-            let mut effects = terms.effects(&part.day);
-            effects.valley_deduction = deducted(part.charges.iter().map(|it| (it.kind, it.amount)));
-            part.day.trading = Some(effects);
+            let amounts = part.charges.iter().map(|it| (it.kind, it.amount));
+            part.day.trading = Some(terms.effects(&part.day, amounts));
             crate::footprint::assess(part, registry);
         }
     }
@@ -257,9 +274,16 @@ impl MonthTerms {
         }
     }
 
-    /// The effects for the sum of settled intervals.
-    pub(crate) fn effects(&self, day: &Day) -> TradingEffects {
+    /// The effects for the sum of settled intervals, which were charged these amounts.
+    fn effects(
+        &self,
+        day: &Day,
+        amounts: impl Iterator<Item = (LineKind, i128)>,
+    ) -> TradingEffects {
         let mut effects = TradingEffects::default();
+        let deductions = amounts.filter(|(kind, _)| *kind == LineKind::ValleyDeduction);
+        effects.valley_deduction = Money(narrow(deductions.map(|(_, amount)| amount).sum()));
+
         let rate = i128::from(self.loss_bp.unwrap_or(0));
         effects.avoided_uplift = Money(narrow(i128::from(day.displaced.0) * rate / 10_000));
         // The uplift on a shortfall depends on how much of it the neighbors' excess replaced.
@@ -271,8 +295,19 @@ impl MonthTerms {
         effects
     }
 
-    /// The effects as far as a bill's lines show them.
-    pub(crate) fn billed_effects(&self, invoice: &Invoice) -> Option<TradingEffects> {
+    /// The effects for an invoice. Without the sum of its `settled` intervals, they go only as far
+    /// as its lines show them.
+    pub(crate) fn billed_effects(
+        &self,
+        invoice: &Invoice,
+        settled: Option<&Day>,
+    ) -> Option<TradingEffects> {
+        let lines = invoice.billing.iter().flat_map(|it| &it.bill.lines);
+        let amounts = lines.map(|it| (it.kind, it.amount.0.into()));
+        if let Some(day) = settled {
+            return Some(self.effects(day, amounts));
+        }
+
         let bill = &invoice.billing.as_ref()?.bill;
         let mut day = Day::default();
         let has_purchases = has_line(bill, &[LineKind::Wheeling]);
@@ -284,21 +319,13 @@ impl MonthTerms {
             let paid: i128 = grid.map(|it| i128::from(it.amount.0)).sum();
             day.displaced = Money(narrow(-i128::from(invoice.grid_alone.0) - paid));
         }
-        let mut effects = self.effects(&day);
+        let mut effects = self.effects(&day, amounts);
         let is_unknown = has_purchases && has_sales(bill) || has_line(bill, &[LineKind::Shortfall]);
         effects.omits_uplift |= is_unknown && self.loss_bp != Some(0);
         effects.omits_valley_deduction = has_line(bill, &[LineKind::ValleyDeduction]);
-        effects.valley_deduction =
-            deducted(bill.lines.iter().map(|it| (it.kind, it.amount.0.into())));
         effects.omits_corrections = has_line(bill, &[LineKind::TrueUp]);
         Some(effects)
     }
-}
-
-/// The sum of the valley deductions among some amounts.
-pub(crate) fn deducted(amounts: impl Iterator<Item = (LineKind, i128)>) -> Money {
-    let deductions = amounts.filter(|(kind, _)| *kind == LineKind::ValleyDeduction);
-    Money(narrow(deductions.map(|(_, amount)| amount).sum()))
 }
 
 fn has_sales(bill: &Bill) -> bool {

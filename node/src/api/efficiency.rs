@@ -72,7 +72,9 @@ pub(super) async fn analyze(
         (
             now,
             calendars,
-            registry.terms_at(now).feed_in,
+            registry
+                .terms_at(now)
+                .feed_in_of(state.billing.solar.feed_in(own.id, now)),
             neighbors(state, &own, now),
             demand_terms(state, &own, now),
         )

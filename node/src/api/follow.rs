@@ -1,4 +1,4 @@
-//! Lets the office and the regulator follow the ledger's entries.
+//! Lets the office and the regulator follow the ledger's entries, and a tenant those of its view.
 
 use std::time::{Duration, Instant};
 
@@ -9,6 +9,7 @@ use wattle_client::api::{LogPage, Registry};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::Action;
 use wattle_formats::holders::Holders;
+use wattle_formats::registration::ParticipantId;
 use wattle_reports::log::LogReader;
 use wattle_state::ledger::Ledger;
 use wattle_words::language::{Language, within};
@@ -35,10 +36,15 @@ pub(super) async fn log(
 ) -> Result<Json<LogPage>, Failure> {
     let (parts, _) = request.into_parts();
     let key = authenticated_key(&parts, &api)?;
-    reader(&api, key).await?.check_office()?;
+    let caller = reader(&api, key).await?;
+    let names = ["from", "wait_ms", "restores", "lang", "participant"];
+    let parameters = Parameters::parse(parts.uri.query(), &names)?;
+    let participant = parameters.optional("participant")?.map(ParticipantId);
+    match participant {
+        Some(id) => caller.check(id)?,
+        None => caller.check_office()?,
+    }
 
-    let parameters =
-        Parameters::parse(parts.uri.query(), &["from", "wait_ms", "restores", "lang"])?;
     let from: u64 = parameters.required("from")?;
     let restores: Option<u64> = parameters.optional("restores")?;
     let is_chinese = parameters
@@ -50,13 +56,17 @@ pub(super) async fn log(
         Language::English
     };
 
-    if let Some(wait_ms) = parameters.optional("wait_ms")? {
+    // Tenants do not wait here, so that they cannot take the places of the office's followers.
+    if let Some(wait_ms) = parameters
+        .optional("wait_ms")?
+        .filter(|_| participant.is_none())
+    {
         await_entry(&api, from, Duration::from_millis(wait_ms).min(WAIT_MAX)).await?;
         reader(&api, key).await?.check_office()?;
     }
     api.admission.admit(&parts, key).await?;
 
-    let page = page(&api, from, language).await?;
+    let page = page(&api, from, participant, language).await?;
     if restores.is_some_and(|it| it != page.restores) {
         let detail = "the park was restored, so entries that you read may be gone; start again";
         return Err(Failure::new(StatusCode::CONFLICT, "restored", detail));
@@ -76,7 +86,13 @@ async fn await_entry(api: &Api, entry: u64, wait: Duration) -> Result<(), Failur
     Ok(())
 }
 
-async fn page(api: &Api, from: u64, language: Language) -> Result<LogPage, Failure> {
+/// With a participant, the page has only the entries of its view.
+async fn page(
+    api: &Api,
+    from: u64,
+    participant: Option<ParticipantId>,
+    language: Language,
+) -> Result<LogPage, Failure> {
     let shared = api.clone();
     let find = move |view: &View| {
         (
@@ -106,6 +122,8 @@ async fn page(api: &Api, from: u64, language: Language) -> Result<LogPage, Failu
         }
 
         let entries = (from..).zip(log.entries(&Vec::from_iter(from..page.next))?);
+        let entries = entries
+            .filter(|(_, it)| participant.is_none_or(|id| holders.audience(it).includes(id)));
         page.lines = within(language, || {
             entries.map(|(index, it)| reader.line(index, &it)).collect()
         });
@@ -154,7 +172,18 @@ fn holders(ledger: &Ledger, registry: &Registry) -> Holders {
             from,
         })
     });
-    for action in tenants.chain(points).chain(meters).chain(handovers) {
+    let ends = registry.points.iter().filter_map(|it| {
+        Some(Action::EndPoint {
+            point: it.point.id,
+            from: it.until?,
+        })
+    });
+    for action in tenants
+        .chain(points)
+        .chain(meters)
+        .chain(handovers)
+        .chain(ends)
+    {
         holders.accept(ledger.genesis().body().registrar, &action);
     }
     holders

@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 use tr::tr;
+use wattle_checks::price::PoolHistory;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::event::{Action, ScheduleEntry};
 use wattle_market::point::PointId;
@@ -19,7 +20,7 @@ use crate::sign::Sign;
 /// The lowest selling price and the highest buying price.
 type Limits = (Price, Option<Price>);
 
-pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
+pub(super) fn card(account: &Account, point: &RegisteredPoint, pool: &PoolHistory) -> Markup {
     let id = point.point.id;
     let limits = (point.ask_limit, point.bid_limit);
     let entries = schedule(account, id);
@@ -28,7 +29,7 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
     let off = account.points.iter().filter(|it| !is_on(account, it));
     let all_on: Vec<_> = off.map(|it| instruction(it, true)).collect();
     html! { section id="automatic" {
-        (switch(account, point).form())
+        (switch(account, point, pool).form())
         p { @match (point.enrolled, is_on(account, point)) {
             (true, _) => (tr!("On. You buy from and sell to your neighbors whenever that beats the \
                  grid's prices.")),
@@ -59,7 +60,11 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
     } }
 }
 
-pub(super) fn review_limits(account: &Account, fields: &Fields) -> Result<Content, String> {
+pub(super) fn review_limits(
+    account: &Account,
+    fields: &Fields,
+    pool: &PoolHistory,
+) -> Result<Content, String> {
     let known = account.point(fields)?;
     let limits = limits_of(fields)?;
     let point = known.point.id;
@@ -70,10 +75,14 @@ pub(super) fn review_limits(account: &Account, fields: &Fields) -> Result<Conten
         ask_limit,
         bid_limit,
     };
-    Ok(review(account, known, action, &limits_text(limits)))
+    Ok(review(account, known, pool, action, &limits_text(limits)))
 }
 
-pub(super) fn review_schedule(account: &Account, fields: &Fields) -> Result<Content, String> {
+pub(super) fn review_schedule(
+    account: &Account,
+    fields: &Fields,
+    pool: &PoolHistory,
+) -> Result<Content, String> {
     let known = account.point(fields)?;
     let point = known.point.id;
     let is_chosen = |day: &u8| fields.all("weekday").any(|it| it.parse() == Ok(*day));
@@ -112,15 +121,22 @@ pub(super) fn review_schedule(account: &Account, fields: &Fields) -> Result<Cont
     Ok(review(
         account,
         known,
+        pool,
         Action::SetSchedule { point, entries },
         &summary,
     ))
 }
 
 /// Signs at once, unless a limit is in doubt or forgoes trades.
-fn review(account: &Account, known: &RegisteredPoint, action: Action, summary: &str) -> Content {
+fn review(
+    account: &Account,
+    known: &RegisteredPoint,
+    pool: &PoolHistory,
+    action: Action,
+    summary: &str,
+) -> Content {
     let point = known.point.id;
-    let plan = plan(account, known, &[action]);
+    let plan = plan(account, known, pool, &[action]);
     let losses = losses(&plan);
     let back = account.address(point, "");
     let reviewed = account.review(plan);
@@ -140,12 +156,15 @@ fn review(account: &Account, known: &RegisteredPoint, action: Action, summary: &
     )
 }
 
-fn plan(account: &Account, known: &RegisteredPoint, actions: &[Action]) -> Plan {
-    Participation::new(known, schedule(account, known.point.id)).change(
-        actions,
-        &[],
-        account.park(),
-    )
+fn plan(
+    account: &Account,
+    known: &RegisteredPoint,
+    pool: &PoolHistory,
+    actions: &[Action],
+) -> Plan {
+    Participation::new(known, schedule(account, known.point.id))
+        .with_pool(pool.clone())
+        .change(actions, &[], account.park())
 }
 
 /// One line for each kind of trade that a plan forgoes.
@@ -166,7 +185,7 @@ fn sign(
 }
 
 /// A schedule overrides the standing instruction, so turning off also removes trading periods.
-fn switch(account: &Account, known: &RegisteredPoint) -> Sign {
+fn switch(account: &Account, known: &RegisteredPoint, pool: &PoolHistory) -> Sign {
     let point = known.point.id;
     let is_on = is_on(account, known);
     let (trading, entries): (Vec<_>, _) = schedule(account, point)
@@ -175,7 +194,7 @@ fn switch(account: &Account, known: &RegisteredPoint) -> Sign {
         .partition(|it| it.enrolled);
     let mut actions = vec![instruction(known, !is_on)];
     actions.extend((!trading.is_empty()).then_some(Action::SetSchedule { point, entries }));
-    let mut question = losses(&plan(account, known, &actions));
+    let mut question = losses(&plan(account, known, pool, &actions));
     let switch = sign(
         account,
         actions,

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::participant::ParticipantLabel;
+use wattle_checks::price::PoolHistory;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::limits::BROWSER_NOTICE_DAYS_MAX;
 use wattle_formats::supply::{SupplyContract, SupplyOffer, SupplyShare};
@@ -33,12 +34,13 @@ pub(super) fn card(
     account: &Account,
     point: &RegisteredPoint,
     estimates: &BTreeMap<(u64, PointId), Estimate>,
+    pool: &PoolHistory,
 ) -> Markup {
     let id = point.point.id;
     let own: Vec<_> = account
         .contracts
         .iter()
-        .filter_map(|it| contract(account, it, id, estimates.get(&(it.id, id)).copied()))
+        .filter_map(|it| contract(account, it, id, estimates.get(&(it.id, id)).copied(), pool))
         .collect();
     html! { @if account.registry.billing.is_some() { section id="contracts" {
         h2 { (tr!("Solar contracts")) }
@@ -67,7 +69,11 @@ pub(super) fn proposals(account: &Account) -> Markup {
     } }
 }
 
-pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, String> {
+pub(super) fn review(
+    account: &Account,
+    fields: &Fields,
+    pool: &PoolHistory,
+) -> Result<Content, String> {
     let plant = account.point(fields)?.point.id;
     let offset = account.offset();
     let buyers = buyers(fields)?;
@@ -96,7 +102,7 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
         &back,
         html! {
             (terms.body())
-            (comparison(account, &offer, None, None))
+            (comparison(account, &offer, None, None, pool))
             (price_warnings(&reviewed))
             (confirmation(&reviewed, tr!("Send proposal"), &back).form())
         },
@@ -109,6 +115,7 @@ fn contract(
     contract: &SupplyContract,
     point: PointId,
     estimate: Option<Estimate>,
+    pool: &PoolHistory,
 ) -> Option<Markup> {
     let offer = &contract.offer;
     let now = account.now.next_open;
@@ -167,7 +174,7 @@ fn contract(
             (terms.html())
             p.soft { (contracts::price_rule()) }
             @if !shares.is_empty() {
-                (comparison(account, offer, (!is_seller).then_some(point), estimate))
+                (comparison(account, offer, (!is_seller).then_some(point), estimate, pool))
             }
             div.actions {
                 @if can_accept { (accept.confirm(tr!("Sign this contract?")).form()) }
@@ -184,6 +191,7 @@ fn comparison(
     offer: &SupplyOffer,
     buyer: Option<PointId>,
     estimate: Option<Estimate>,
+    pool: &PoolHistory,
 ) -> Markup {
     let comparison = Comparison::new(
         offer,
@@ -191,7 +199,7 @@ fn comparison(
         &account.genesis,
         account.park().now,
     );
-    let document = comparison.document(buyer, estimate);
+    let document = comparison.with_pool(pool).document(buyer, estimate);
     html! { div.comparison { p { b { (document.title) } } (document.body()) } }
 }
 

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::order;
-use wattle_checks::price::pool_forecast;
+use wattle_checks::price::PoolHistory;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::event::OrderItem;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
@@ -26,11 +26,18 @@ use super::{Account, confirmation, invalid, price_warnings, review_page};
 use crate::frame::Content;
 use crate::sign;
 
-pub(super) fn card(account: &Account, point: &RegisteredPoint, fields: &Fields) -> Markup {
+pub(super) fn card(
+    account: &Account,
+    point: &RegisteredPoint,
+    fields: &Fields,
+    pool: &PoolHistory,
+) -> Markup {
     // Orders for the next gate may be firm at once, and could then not be cancelled.
     let first = account.now.next_open.next();
     let offset = account.offset();
-    let terms = account.terms(first);
+    let terms = account
+        .registry
+        .terms_of(point.point.id, first, &account.genesis);
     let hint = account.retail(point.point.id, first).map(|retail| {
         let [retail, wheeling, feed_in] =
             [retail, terms.wheeling, terms.feed_in].map(shown::average);
@@ -42,12 +49,12 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint, fields: &Fields) 
             wheeling
         )
     });
-    let pool = pool_forecast(first, &account.registry, &account.genesis);
-    let advice = pool.map(|price| {
+    let expected = pool.expected(first, &account.registry, &account.genesis);
+    let advice = expected.map(|it| {
         tr!(
             "Without an order, the pool is expected to trade at {}. An order gives you a firm \
              price and priority.",
-            shown::price(price)
+            tr!("{0} ({1})", shown::price(it.price), it.source.text())
         )
     });
     let hint = Vec::from_iter(hint.into_iter().chain(advice)).join(" ");
@@ -110,7 +117,11 @@ pub(crate) fn form(
     } }
 }
 
-pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, String> {
+pub(super) fn review(
+    account: &Account,
+    fields: &Fields,
+    pool: &PoolHistory,
+) -> Result<Content, String> {
     let point = PointId(fields.number("point")?);
     let offset = account.offset();
     let side = match fields.text("side") {
@@ -138,12 +149,9 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     };
     let items: Vec<_> = (0..).zip(split(total, count.into())?).map(item).collect();
     let then = account.address(point, "&done=placed#orders");
-    let plan = submit(
-        &items,
-        Execution::default(),
-        account.trader(),
-        account.park(),
-    );
+    let mut trader = account.trader();
+    trader.pool = Some(pool);
+    let plan = submit(&items, Execution::default(), trader, account.park());
     let content = match checked(account, &items, plan, tr!("Place order"), &then) {
         Ok(content) => content,
         // The request is well-formed, so this route responds with 200.

@@ -2,7 +2,7 @@
 
 use tr::tr;
 use wattle_checks::participant::ParticipantLabel;
-use wattle_checks::price::{grid_price, pool_forecast};
+use wattle_checks::price::{ExpectedPrice, PoolHistory, PriceSource, grid_price};
 use wattle_client::api::{ClearedInterval, Registry, SettledLine};
 use wattle_formats::books::narrow;
 use wattle_formats::genesis::Genesis;
@@ -30,6 +30,7 @@ pub struct Comparison<'a> {
     registry: &'a Registry,
     genesis: &'a Genesis,
     now: DeliveryInterval,
+    pool: Option<&'a PoolHistory>,
 }
 
 /// What a contract would have changed for a buyer in a past period.
@@ -60,7 +61,7 @@ struct SupplyShare {
 }
 
 /// The contract's and the pool's price in one interval, if each delivers.
-type Prices = (Option<Price>, Option<Price>);
+type Prices = (Option<Price>, Option<ExpectedPrice>);
 
 impl<'a> Comparison<'a> {
     /// `now` is the current interval.
@@ -75,6 +76,16 @@ impl<'a> Comparison<'a> {
             registry,
             genesis,
             now,
+            pool: None,
+        }
+    }
+
+    /// Adds the pool's recent prices. Without them, its prices are estimated from ratings.
+    #[must_use]
+    pub fn with_pool(self, pool: &'a PoolHistory) -> Self {
+        Comparison {
+            pool: Some(pool),
+            ..self
         }
     }
 
@@ -100,6 +111,9 @@ impl<'a> Comparison<'a> {
     fn days(&self, buyer: PointId) -> Vec<(Vec<DayKind>, Vec<Prices>)> {
         let start = self.now.max(self.offer.from);
         let midnight = start.minus(LocalQuarter::of(start, self.offset()).quarter_of_day.into());
+        let unknown = PoolHistory::default();
+        let pool = self.pool.unwrap_or(&unknown);
+
         let mut all: Vec<(Vec<DayKind>, Vec<Prices>)> = Vec::new();
         for day in (1..=7).map(|later| midnight.plus(later * DeliveryInterval::PER_DAY)) {
             let kind = self.registry.kind_of_day(day, self.offset());
@@ -112,7 +126,7 @@ impl<'a> Comparison<'a> {
                 let own = retail.and_then(|retail| self.terms(retail, at));
                 (
                     own.map(|(price, _)| price),
-                    pool_forecast(at, self.registry, self.genesis),
+                    pool.expected(at, self.registry, self.genesis),
                 )
             }));
             match all.iter_mut().find(|(_, other)| *other == prices) {
@@ -160,6 +174,18 @@ impl<'a> Comparison<'a> {
              a negative one the buyer. A contract is served before the pool, so the buyer may also \
              get more solar power."
         )]);
+        let days = groups.iter().flat_map(|(_, days)| days);
+        let mut pools = days
+            .flat_map(|(_, prices)| prices)
+            .filter_map(|(_, pool)| *pool);
+        if pools.any(|it| it.source == PriceSource::Ratings) {
+            document.notes([tr!(
+                "A pool price with * is estimated from ratings, because the pool has not traded \
+                 lately at that time and those grid prices. Any other is last week's."
+            )]);
+        } else {
+            document.notes([tr!("Pool prices are last week's.")]);
+        }
         document
     }
 
@@ -406,14 +432,21 @@ fn table(days: &[(Vec<DayKind>, Vec<Prices>)]) -> Table {
         let mut start = DAYLIGHT.start;
         for run in prices.chunk_by(|one, next| one == next) {
             let end = start + run.len() as u64;
-            let (own, pool) = run[0];
+            let (own, expected) = run[0];
+            let pool = expected.map(|it| it.price);
+            let is_rated = expected.is_some_and(|it| it.source == PriceSource::Ratings);
+            let mark = if is_rated { "*" } else { "" };
             let difference = own.zip(pool).map(|(own, pool)| {
                 let sign = if own > pool { "+" } else { "" };
                 format!("{sign}{}", shown::average(Price(own.0 - pool.0)))
             });
             table.labeled(
                 format!("{day}{}–{}", clock(start), clock(end)),
-                [cell(own), cell(pool), difference.unwrap_or_default()],
+                [
+                    cell(own),
+                    mark.to_owned() + &cell(pool),
+                    difference.unwrap_or_default(),
+                ],
             );
             start = end;
         }

@@ -159,7 +159,7 @@ impl Bill {
         figures
     }
 
-    fn has_trades(&self) -> bool {
+    pub(super) fn has_trades(&self) -> bool {
         let traded = ["contract", "forward", "pool", "balancing"];
         let mut items = self
             .items

@@ -1,4 +1,5 @@
-//! The green energy and the CO₂ of an issued bill.
+//! What a bill takes from its days: the gain of trading and, once it is issued, the green energy
+//! and the CO₂.
 
 use wattle_client::api::{Day, Days};
 use wattle_formats::bill::BilledMeter;
@@ -8,7 +9,7 @@ use wattle_market::units::WattHours;
 
 use super::Bill;
 use crate::footprint::Footprint;
-use crate::trading::TradedEnergy;
+use crate::trading::{Purchases, TradedEnergy};
 
 impl Bill {
     /// The bill's green energy and CO₂. A draft has none, and neither has a bill without purchases
@@ -20,8 +21,8 @@ impl Bill {
 
     /// The period whose daily totals the bill still needs. See [`Bill::add_days`].
     pub fn missing_days(&self) -> Option<(DeliveryInterval, DeliveryInterval)> {
-        let lacks_deliveries = self.received.is_none() && self.traded().bought > 0;
-        (self.lacks_footprint() || lacks_deliveries).then_some(self.period)
+        let lacks_gain = !self.has_days && self.has_trades();
+        (self.lacks_footprint() || lacks_gain).then_some(self.period)
     }
 
     fn lacks_footprint(&self) -> bool {
@@ -31,19 +32,27 @@ impl Bill {
     /// The energy on the bill's lines, by where it came from.
     pub(super) fn traded(&self) -> TradedEnergy {
         let traded = TradedEnergy::of(self.items.iter().map(|it| (it.kind, it.energy, it.amount)));
-        self.received.map_or(traded, |it| traded.delivered(it))
+        self.purchases.map_or(traded, |it| traded.delivered(it))
     }
 
-    /// Calculates the footprint and the neighbors' deliveries from daily totals, without the
-    /// changes of later bills and notes.
+    /// Takes the gain, the footprint and the neighbors' deliveries from the daily totals of `wattle
+    /// usage`, without the changes of later bills and notes.
     pub fn add_days(&mut self, days: &Days) {
         let total: Day = days.days.iter().sum();
         let changes = days.restatements.iter();
         let later: Energy = changes
             .filter_map(|it| Some(it.within(self.period)?.energy()))
             .sum();
+        self.has_days = true;
         if self.draft.is_none() || days.is_drafted {
-            self.received = Some(total.received() - later.received);
+            self.purchases = Some(Purchases {
+                received: total.received() - later.received,
+                total: total.purchased() - later.purchased,
+            });
+            if let Some((own, mut effects)) = self.trading.zip(total.trading) {
+                effects.omits_corrections = own.omits_corrections;
+                self.trading = Some(effects);
+            }
         }
         if !self.lacks_footprint() {
             return;
@@ -62,7 +71,10 @@ impl Bill {
             return;
         }
 
-        self.received = self.settled.as_ref().map(|it| it.usage.received());
+        self.purchases = self.settled.as_ref().map(|it| Purchases {
+            received: it.usage.received(),
+            total: it.usage.purchased(),
+        });
         if self.is_hand_read() {
             let traded = self.traded();
             let purchased = traded.bought + traded.from_grid + self.true_ups().purchased;

@@ -6,6 +6,7 @@ use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use wattle_checks::order::CheckTime;
+use wattle_checks::price::PoolHistory;
 use wattle_client::api::EventState;
 use wattle_formats::browser::Permission;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
@@ -60,14 +61,26 @@ pub(super) async fn page(
     market.auctions = api.ask(super::live::auctions).await?;
     market.surplus = crate::api::surplus::recent(&api).await?;
     market.estimates = estimates(&api, &account).await?;
-    market.offer = best_offer(&api, &account).await?;
+    market.pool = pool_history(&api, &account).await?;
+    market.offer = best_offer(&api, &account, &market.pool).await?;
     Ok(render_page(&api, &asked, Part::Mine, || {
         trade::render(&account, &Fields(pairs), market)
     }))
 }
 
+async fn pool_history(api: &Api, account: &Account) -> Result<PoolHistory, Failure> {
+    let period = PoolHistory::period(DeliveryInterval::containing(account.now.time));
+    Ok(PoolHistory::new(
+        &cleared(api, period, true).await?.intervals,
+    ))
+}
+
 /// The neighbors' offer that would save one of the tenant's points the most.
-async fn best_offer(api: &Api, account: &Account) -> Result<Option<Offer>, Failure> {
+async fn best_offer(
+    api: &Api,
+    account: &Account,
+    pool: &PoolHistory,
+) -> Result<Option<Offer>, Failure> {
     let next = account.now.next_open;
     let open = (next, next.plus(ORDER_HORIZON_INTERVALS));
     let periods = api
@@ -82,7 +95,7 @@ async fn best_offer(api: &Api, account: &Account) -> Result<Option<Offer>, Failu
     let tenant = TenantAccount::load(api, account.participant, None).await?;
     let recent = tenant.lines(week).await?;
     let offers = account.points.iter().filter_map(|known| {
-        let buyer = Buyer::new(known, &account.orders, &recent);
+        let buyer = Buyer::new(known, &account.orders, &recent).with_pool(pool);
         buyer.best_offer(&periods, (&account.registry, &account.genesis))
     });
     Ok(offers.max_by_key(Offer::saving))
@@ -126,11 +139,13 @@ pub(super) async fn review(
     Query(pairs): Pairs,
 ) -> Result<Response, Failure> {
     let account = account(&api, who, &id).await?;
-    let review = trade::review(&form)
+    let review = trade::form_review(&form)
         .ok_or_else(|| Failure::not_found(format!("{form:?} was not found")))?;
+    let pool = pool_history(&api, &account).await?;
+
     let mut status = StatusCode::OK;
     let mut page = render_page(&api, &asked, Part::Mine, || {
-        review(&account, &Fields(pairs)).unwrap_or_else(|problem| {
+        review(&account, &Fields(pairs), &pool).unwrap_or_else(|problem| {
             status = StatusCode::UNPROCESSABLE_ENTITY;
             trade::invalid(&account, &problem)
         })

@@ -386,8 +386,12 @@ pub(super) fn offices() -> Vec<Route> {
                  `restores` from the previous page. Beyond 32 waiting requests, a node answers \
                  429, and after a restore 409.",
             )
-            .admin_only()
+            .signed("The key has no administrative role, and is not that of `participant`.")
             .query::<u64>("from", "Index of the first entry.")
+            .optional_query::<u32>(
+                "participant",
+                "Only the entries of this participant's view. Such a request does not wait.",
+            )
             .optional_query::<u64>("wait_ms", "Wait for that entry, at most 5,000 ms.")
             .optional_query::<u64>("restores", "The value from the previous page.")
             .optional_query::<String>("lang", "`en` or `zh`.")
