@@ -10,7 +10,7 @@ mod outage;
 use thiserror::Error;
 use tr::tr;
 use wattle_market::interval::DeliveryInterval;
-use wattle_market::units::WattHours;
+use wattle_market::units::{Money, WattHours};
 
 use crate::controller::{Controller, History};
 use crate::days::Days;
@@ -113,6 +113,9 @@ pub enum BacktestError {
 /// Looks up the setpoint that was recorded for an interval, if any.
 pub type SetpointLookup<'a> = &'a dyn Fn(DeliveryInterval) -> Option<Setpoint>;
 
+/// Looks up the energy cost that the ledger settled for an interval, if it settled any.
+pub type CostLookup<'a> = &'a dyn Fn(DeliveryInterval) -> Option<Money>;
+
 /// The source of a battery's dispatch.
 #[derive(Clone, Copy)]
 enum DispatchSource<'a> {
@@ -120,7 +123,7 @@ enum DispatchSource<'a> {
     /// Recorded setpoints.
     Recorded(SetpointLookup<'a>),
     /// The battery's metered energy, which is negative while it discharges.
-    Measured(&'a Series),
+    Measured(&'a Series, CostLookup<'a>),
 }
 
 /// The state of a backtest in progress.
@@ -188,11 +191,35 @@ impl<'a> Backtest<'a> {
     }
 
     /// Like `run`, but uses a real battery's metered energy, which is negative while it discharges.
+    /// Only an interval without a `settled` cost is valued at the prices.
     ///
     /// # Errors
     /// [`BacktestError`].
-    pub fn run_measured(&self, taken: &Series) -> Result<Vec<Month>, BacktestError> {
-        self.walk(DispatchSource::Measured(taken), &mut |_| {})
+    pub fn run_settled(
+        &self,
+        taken: &Series,
+        settled: CostLookup<'_>,
+    ) -> Result<Vec<Month>, BacktestError> {
+        self.walk(DispatchSource::Measured(taken, settled), &mut |_| {})
+    }
+
+    /// The charge nearest to `held` from which the battery can have taken and given what its meters
+    /// show on the first day. An impossible start would count as a gain or loss of stored energy.
+    #[must_use]
+    pub fn plausible_charge(&self, taken: &Series) -> WattHours {
+        let battery = &self.site.battery;
+        let capacity = battery.capacity.0 as f64;
+        let end = self.until.min(self.from.plus(DeliveryInterval::PER_DAY));
+
+        let mut gained = 0.0_f64;
+        let mut least = 0.0_f64;
+        let mut most = capacity;
+        for energy in (self.from.0..end.0).filter_map(|at| taken.get(DeliveryInterval(at))) {
+            gained += battery.stored_by(energy.0 as f64);
+            least = least.max(-gained);
+            most = most.min(capacity - gained);
+        }
+        watt_hours((self.held.0 as f64).min(most).max(least).min(capacity))
     }
 
     fn walk(
@@ -255,7 +282,7 @@ impl<'a> Backtest<'a> {
                 month.outages.get_or_insert_default().add(outage);
             }
             let flow = match decider {
-                DispatchSource::Measured(taken) => {
+                DispatchSource::Measured(taken, _) => {
                     let taken = taken.value(interval);
                     let taken = if taken.is_finite() { taken } else { 0.0 };
                     self.site.flow(taken, run.held, load - sun)
@@ -266,7 +293,11 @@ impl<'a> Backtest<'a> {
                 }
             };
             run.held = flow.held;
-            month.add(self.site, rate, &flow);
+            let settled = match decider {
+                DispatchSource::Measured(_, settled) => settled(interval),
+                _ => None,
+            };
+            month.add(self.site, rate, &flow, settled);
             observe(Dispatch {
                 interval,
                 taken: watt_hours(flow.charged - flow.given),
@@ -306,6 +337,7 @@ impl<'a> Backtest<'a> {
                 rate: self.prices.at(at)?,
                 net: load - sun,
                 reserve,
+                saleable: f64::INFINITY,
             })
         };
         let month = (now.0..self.until.0).map(DeliveryInterval);
@@ -338,7 +370,7 @@ impl<'a> Backtest<'a> {
             DispatchSource::Recorded(recorded) => {
                 return Ok(recorded(now).unwrap_or(Setpoint::IDLE));
             }
-            DispatchSource::Measured(_) => return Ok(Setpoint::IDLE),
+            DispatchSource::Measured(..) => return Ok(Setpoint::IDLE),
             DispatchSource::Strategy(strategy) => strategy,
         };
         let age = now.0 - run.planned.0.0;

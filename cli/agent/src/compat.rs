@@ -1,4 +1,4 @@
-//! Released names of items that have been renamed.
+//! Released items that have been renamed or superseded.
 
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
@@ -28,6 +28,14 @@ impl<'a> Backtest<'a> {
     #[doc(hidden)]
     pub fn run_told(&self, told: SetpointLookup<'_>) -> Result<Vec<Month>, BacktestError> {
         self.run_recorded(told)
+    }
+
+    /// Like [`Backtest::run_settled`], with every interval valued at the prices.
+    ///
+    /// # Errors
+    /// [`BacktestError`].
+    pub fn run_measured(&self, taken: &Series) -> Result<Vec<Month>, BacktestError> {
+        self.run_settled(taken, &|_| None)
     }
 }
 

@@ -11,6 +11,7 @@ use crate::forecast::{Forecast, ForecastError, SimilarDays, Weather};
 use crate::optimum::{MeasuredInterval, Period};
 use crate::plan::Situation;
 use crate::prices::{Prices, yuan_of};
+use crate::sales::Sales;
 use crate::series::{Series, watt_hours};
 use crate::site::Site;
 
@@ -42,6 +43,7 @@ impl History<'_> {
             rate: self.prices.at(at).filter(|_| net.is_finite())?,
             net,
             reserve: 0.0,
+            saleable: f64::INFINITY,
         })
     }
 }
@@ -51,6 +53,7 @@ impl History<'_> {
 pub struct Controller<'a> {
     site: &'a Site,
     history: History<'a>,
+    sales: Option<&'a Sales>,
     /// Where a backtest starts. Like live operation, it does not know where its readings end.
     pub(crate) from: DeliveryInterval,
     /// Cached settings, with the interval for which they were fitted.
@@ -107,11 +110,18 @@ impl<'a> Controller<'a> {
         Controller {
             site,
             history,
+            sales: None,
             from: DeliveryInterval(0),
             timer: None,
             target: None,
             similar_days: SimilarDays::default(),
         }
+    }
+
+    /// Makes the peak target count what these sales earn. The timer is still fitted without them.
+    #[must_use]
+    pub fn with_sales(self, sales: Option<&'a Sales>) -> Controller<'a> {
+        Controller { sales, ..self }
     }
 
     /// Forecasts from `now` onward, and refits the settings that are due.
@@ -173,7 +183,9 @@ impl<'a> Controller<'a> {
 
     /// The import limit worth paying for if the rest of the month resembles the last measured week.
     fn peak_target(&self, today: DeliveryInterval) -> WattHours {
-        let site = self.site;
+        let mut site = self.site.clone();
+        site.sells_stored |= self.sales.is_some();
+        let site = &site;
         let days = self.history.days;
         let Some(charge) = site.demand_charge else {
             return WattHours::ZERO;
@@ -183,9 +195,13 @@ impl<'a> Controller<'a> {
         let remaining = (later.count() + 1) as f64 * DAY as f64;
         let of_week = |back: u64| {
             let week = (0..WEEK).map(|later| today.minus(back * WEEK).plus(later));
-            let intervals: Vec<MeasuredInterval> = week
-                .filter_map(|at| self.history.measured_interval(at))
-                .collect();
+            let intervals = Vec::from_iter(week.filter_map(|at| {
+                let mut measured = self.history.measured_interval(at)?;
+                if let Some(sales) = self.sales {
+                    measured.saleable = sales.apply(at, &mut measured.rate);
+                }
+                Some(measured)
+            }));
             let held = site.battery.capacity.0 as f64 / 2.0;
             let price = yuan_of(charge) * intervals.len() as f64 / remaining;
             let period = Period {

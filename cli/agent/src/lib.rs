@@ -9,6 +9,7 @@
 //!   interval; [`peak`]: the lowest peak demand that a battery can hold
 //! - [`controller`]: the forecasts and settings of each plan, in backtests and live operation
 //! - [`sales`]: the stored energy that neighbors would buy; [`order`]: what is certain to be traded
+//! - [`delivery`]: the energy that the site's owner has sold ahead
 //! - [`steering`]: the power commands within an interval; [`clock`]: the time-of-use timer
 //! - [`backtest`]: what each strategy would have cost; [`savings`]: the uncertainty of savings
 //! - [`limits`]: input limits
@@ -54,6 +55,7 @@ pub mod backtest;
 pub mod clock;
 mod compat;
 pub mod controller;
+pub mod delivery;
 pub mod forecast;
 pub mod limits;
 mod optimum;

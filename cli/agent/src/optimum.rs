@@ -18,6 +18,8 @@ pub(crate) struct MeasuredInterval {
     pub(crate) net: f64,
     /// The backup reserve at its end.
     pub(crate) reserve: f64,
+    /// The most stored energy that finds a buyer, at a site that sells any.
+    pub(crate) saleable: f64,
 }
 
 /// A period and the energy stored at its start.
@@ -56,13 +58,14 @@ impl Period<'_> {
         let mut worth = ValueCurve::flat(site, self.closing_value());
         let mut setpoints = Vec::with_capacity(self.intervals.len());
         for known in self.intervals.iter().rev() {
-            let hour = PriceBlock::quarter(
+            let mut hour = PriceBlock::quarter(
                 site,
                 yuan(known.rate.buy),
                 yuan(known.rate.sell),
                 known.net,
                 limit.unwrap_or(f64::INFINITY),
             );
+            hour.sell_most = hour.sell_most.min(known.saleable);
             worth.keep(known.reserve);
             let surplus = hour.store / site.battery.power().max(1.0);
             let mut setpoint = worth.setpoint(site, known.rate, surplus, 0.0);
@@ -93,7 +96,9 @@ impl Period<'_> {
         let mut cost = 0.0;
         let mut peak = 0.0_f64;
         for (known, setpoint) in self.intervals.iter().zip(setpoints) {
-            let flow = self.site.follow(setpoint, held, known.net, 0.0);
+            let mut setpoint = *setpoint;
+            setpoint.limit_sale(self.site, held, known.net.max(0.0), known.saleable);
+            let flow = self.site.follow(&setpoint, held, known.net, 0.0);
             cost += yuan(known.rate.buy) * flow.bought - yuan(known.rate.sell) * flow.sold;
             cost += yuan(self.site.battery.wear) * flow.given;
             (held, peak) = (flow.held, peak.max(flow.bought));

@@ -102,6 +102,16 @@ impl Order {
         (quantity.0 as f64 >= MIN_ORDER_WH).then_some(Order { quantity, ..self })
     }
 
+    /// The order at a point that already owes this much in its interval. Such a point buys nothing.
+    #[must_use]
+    pub fn after_sales(self, due: WattHours) -> Option<Order> {
+        match self.side {
+            _ if due == WattHours::ZERO => Some(self),
+            Side::Buy => None,
+            Side::Sell => self.of_quantity(WattHours(self.quantity.0 - due.0)),
+        }
+    }
+
     /// Reduces a bid by the energy already requested from neighbors. `None` if too little is left.
     pub fn beside(self, asked: WattHours) -> Option<Order> {
         if self.side == Side::Sell || asked == WattHours::ZERO {

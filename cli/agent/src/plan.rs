@@ -1,5 +1,6 @@
 //! Plans: what a battery and movable loads should do in the next 48 hours, and why.
 
+mod exports;
 mod futures;
 mod program;
 mod rule;
@@ -15,6 +16,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, Price, WattHours};
 
 use crate::clock::Clock;
+use crate::delivery::{Deliveries, Shortfall};
 use crate::forecast::Forecast;
 use crate::limits::{HORIZON, MOVABLE_MAX};
 use crate::prices::{Prices, Rate, money, yuan};
@@ -68,6 +70,8 @@ pub struct Situation<'a> {
     pub full_until: Option<DeliveryInterval>,
     /// What neighbors would buy. With it, a site that sells stored energy sells only to them.
     pub sales: Option<&'a Sales>,
+    /// What was sold ahead. The battery delivers it only at a site that sells stored energy.
+    pub deliveries: Option<&'a Deliveries>,
 }
 
 impl<'a> Situation<'a> {
@@ -85,6 +89,7 @@ impl<'a> Situation<'a> {
             time_most: None,
             full_until: None,
             sales: None,
+            deliveries: None,
         }
     }
 }
@@ -114,6 +119,8 @@ pub enum Reason {
     Full,
     /// The battery is empty, and it is not time to fill it.
     Empty,
+    /// The energy was sold ahead.
+    DeliversOrder,
 }
 
 /// One step of a plan: a single interval or, further ahead, several. Energies are expected values.
@@ -172,6 +179,8 @@ pub struct Plan {
     pub bill_without: Money,
     /// Why the plan falls back to the timer ([`Clock`]), if it does.
     pub trouble: Option<FallbackReason>,
+    /// What was sold ahead and cannot be delivered.
+    pub shortfalls: Vec<Shortfall>,
 }
 
 /// Why there is no plan.
@@ -230,10 +239,17 @@ impl Plan {
                         std::iter::repeat_n(each, span.quarters)
                     });
                 let flexible: Vec<f64> = flexible.collect();
-                let setpoints =
+                let mut setpoints =
                     futures::setpoints(&draft, raised.or(draft.limit), &flexible, HORIZON);
+                let exported = exports::adjust(&draft, &mut setpoints);
+
                 let now = situation.load.first();
-                Ok(draft.program().plan(now, &solved, &setpoints))
+                let mut plan = draft.program().plan(now, &solved, &setpoints);
+                // A delivery counts only if the steps show it and the setpoints carry it out.
+                let both = plan.steps.iter().zip(exported);
+                let exported = both.map(|(step, exported)| exported.min(step.sold.0 as f64));
+                plan.shortfalls = exports::shortfalls(situation.deliveries, &plan.steps, exported);
+                Ok(plan)
             }
             Err(trouble) => Ok(rule::plan(&draft, trouble)),
         }
@@ -255,6 +271,9 @@ struct Draft<'a> {
     rates: Vec<Rate>,
     /// The stored energy that finds a buyer in each interval.
     saleable: Vec<f64>,
+    /// The energy that was sold ahead for each interval, and what it is worth to deliver a kWh.
+    due: Vec<f64>,
+    delivery_value: f64,
     spans: Vec<Span>,
     windows: Vec<(Vec<usize>, f64)>,
     /// The lowest price in the plan's last day, which values the energy left at the end.
@@ -283,11 +302,17 @@ impl<'a> Draft<'a> {
                 None => f64::INFINITY,
             });
         let saleable = Vec::from_iter(saleable);
+        let due = (0..rates.len() as u64).map(|later| {
+            situation
+                .deliveries
+                .map_or(0.0, |it| it.due(now.plus(later)).0 as f64)
+        });
+        let due = Vec::from_iter(due);
         let mut reserve = site.reserve.map_or(Vec::new(), |critical| {
             reserve::levels(critical, &site.battery, situation.load, situation.sun)
         });
         storm::raise_reserve(&mut reserve, site, situation);
-        let spans = span::spans(site, situation, &rates, &saleable, &reserve);
+        let spans = span::spans(site, situation, &rates, &saleable, &due, &reserve);
         let windows = windows(situation.movable, now, &spans)?;
         let day = &rates[rates.len().saturating_sub(HORIZON / 2)..];
         let cheapest = day
@@ -298,10 +323,12 @@ impl<'a> Draft<'a> {
             limit: site.demand_charge.filter(|charge| charge.0 > 0).map(|_| {
                 futures::import_limit(site, situation).max(storm::import_limit(site, situation))
             }),
+            delivery_value: exports::delivery_value(site, &rates),
             site,
             situation,
             rates,
             saleable,
+            due,
             spans,
             windows,
             cheapest,
@@ -317,6 +344,7 @@ impl<'a> Draft<'a> {
             held: (situation.held.0 as f64).clamp(0.0, site.battery.capacity.0 as f64),
             peak: self.limit.unwrap_or(0.0),
             left: 0.99 * self.cheapest.max(0.0) / site.battery.charge_efficiency,
+            delivery_value: self.delivery_value,
             movable: situation.movable,
             windows: &self.windows,
         }
@@ -329,7 +357,9 @@ impl<'a> Draft<'a> {
 /// [`PlanError`].
 pub fn setpoints(site: &Site, situation: &Situation) -> Result<Vec<Setpoint>, PlanError> {
     let draft = Draft::new(site, situation)?;
-    Ok(futures::setpoints(&draft, draft.limit, &[], span::SINGLE))
+    let mut setpoints = futures::setpoints(&draft, draft.limit, &[], span::SINGLE);
+    exports::adjust(&draft, &mut setpoints);
+    Ok(setpoints)
 }
 
 /// For each flexible load, the number of intervals in each span in which it may run, and the energy
@@ -392,9 +422,9 @@ impl Program<'_> {
             };
             let (bought, left) = flows(span.surplus - done.stored, done.filled - done.given);
             let sold = left + done.sold;
-            bill += (span.buy * bought - span.sell * sold) / 1e3;
+            bill += (span.buy * bought - span.revenue(sold)) / 1e3;
             let (all_bought, all_sold) = flows(span.surplus, 0.0);
-            bill_without += (span.buy * all_bought - span.sell * all_sold) / 1e3;
+            bill_without += (span.buy * all_bought - span.revenue(all_sold)) / 1e3;
             let most = [self.site.connection(), schedule.peak];
             let most = most.into_iter().flatten().fold(f64::INFINITY, f64::min);
             let is_full = bought >= 0.95 * most * span.quarters as f64;
@@ -423,6 +453,7 @@ impl Program<'_> {
             bill: money(bill),
             bill_without: money(bill_without),
             trouble: None,
+            shortfalls: Vec::new(),
         }
     }
 
@@ -445,6 +476,9 @@ impl Program<'_> {
                 _ if held <= span.reserve + little => (Reason::KeepsReserve, span.buy),
                 _ => (Reason::WaitsForDearerHours, span.buy),
             },
+            _ if span.due > 0.0 && done.sold > 0.0 => {
+                (Reason::DeliversOrder, span.due_revenue / span.due)
+            }
             _ if greatest == done.stored => (Reason::StoresSun, span.sell),
             _ if greatest == done.filled && held < span.reserve - little => {
                 (Reason::FillsReserve, span.buy)

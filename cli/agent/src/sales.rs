@@ -19,6 +19,9 @@ const DAYS_MAX: usize = 5;
 /// The first offer is the neighbors' connection ratings divided by this.
 const FIRST_OFFER_DIVISOR: u32 = 20;
 
+/// The past that a peak target judges by: the week before today.
+const PAST: u64 = 8 * DeliveryInterval::PER_DAY;
+
 /// What a settled interval shows about the neighbors' demand, with the stored energy that it sold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -95,7 +98,8 @@ impl Ratings {
 }
 
 impl Sales {
-    /// The sales of the next 48 hours. `price` is the pool's expected price for stored energy, and
+    /// The sales of the next 48 hours, and what the same offers would have sold in the last week.
+    /// `price` is the pool's expected price for stored energy, and
     /// `demand` is asked about intervals before `now`.
     #[must_use]
     pub fn expect(
@@ -107,22 +111,34 @@ impl Sales {
     ) -> Sales {
         let sale = |at: DeliveryInterval| {
             let kind = days.day_class(at).0;
-            let earlier = (1..=DAYS_BACK).map(|back| at.minus(back * DeliveryInterval::PER_DAY));
+            let days_ago = now
+                .0
+                .saturating_sub(at.0)
+                .div_ceil(DeliveryInterval::PER_DAY);
+            let coming = at.plus(days_ago * DeliveryInterval::PER_DAY);
+            let earlier =
+                (1..=DAYS_BACK).map(|back| coming.minus(back * DeliveryInterval::PER_DAY));
             let alike = earlier.filter(|it| *it < now && days.day_class(*it).0 == kind);
             let quantity = ratings.quantity(alike.filter_map(&demand))?;
             Some((price(at)?, quantity))
         };
 
+        let first = now.minus(PAST);
+        let intervals = (first.0..now.0 + HORIZON as u64).map(DeliveryInterval);
         Sales {
-            first: now,
-            quarters: Vec::from_iter((0..HORIZON as u64).map(|later| sale(now.plus(later)))),
+            first,
+            quarters: intervals.map(sale).collect(),
         }
     }
 
-    /// Whether no interval has a buyer.
+    /// Whether no coming interval has a buyer.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.quarters.iter().all(Option::is_none)
+        self.quarters
+            .iter()
+            .rev()
+            .take(HORIZON)
+            .all(Option::is_none)
     }
 
     /// Raises an interval's selling price to the pool's, and returns the watt-hours that may be

@@ -3,6 +3,9 @@
 use serde::{Deserialize, Serialize};
 use wattle_market::units::WattHours;
 
+use crate::series::watt_hours;
+use crate::site::Site;
+
 /// A battery command. All fields but the last are charge levels rather than powers, so a repeated
 /// or late command does no harm. The battery follows the actual meter values within these levels,
 /// which limits the cost of a wrong forecast.
@@ -48,5 +51,15 @@ impl Setpoint {
         self.give_down_to = self.give_down_to.max(self.keep);
         self.sell_down_to = self.sell_down_to.max(self.keep);
         self
+    }
+
+    /// Stops a sale after `saleable` Wh, for a battery that holds `held` and serves `need` first.
+    pub(crate) fn limit_sale(&mut self, site: &Site, held: f64, need: f64, saleable: f64) {
+        let drawn = (saleable + need) / site.battery.discharge_efficiency;
+        self.sell_down_to = if saleable > 0.0 {
+            self.sell_down_to.max(watt_hours(held - drawn))
+        } else {
+            Setpoint::IDLE.sell_down_to
+        };
     }
 }

@@ -254,7 +254,7 @@ impl Site {
         let battery = &self.battery;
         let charged = taken.max(0.0);
         let given = (-taken).max(0.0);
-        let gained = charged * battery.charge_efficiency - given / battery.discharge_efficiency;
+        let gained = battery.stored_by(taken);
         let net = net + taken;
         Flow {
             charged,
@@ -267,6 +267,11 @@ impl Site {
 }
 
 impl Battery {
+    /// The change in the charge if the battery takes this energy, or gives it if that is negative.
+    pub(crate) fn stored_by(&self, taken: f64) -> f64 {
+        taken.max(0.0) * self.charge_efficiency - (-taken).max(0.0) / self.discharge_efficiency
+    }
+
     /// The maximum energy per interval, in watt-hours at the connection.
     pub(crate) fn power(&self) -> f64 {
         f64::from(self.power_watts) / 4.0

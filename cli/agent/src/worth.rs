@@ -68,6 +68,20 @@ impl PriceBlock {
         }
     }
 
+    /// Makes this an interval with an order, in which the site lacks this much energy to cover its
+    /// load and the order. The grid cannot supply an order, so nothing is charged from it.
+    pub(crate) fn deliver(&mut self, site: &Site, lacking: f64, value: f64) {
+        let power = site.battery.power();
+        if site.sells_stored {
+            self.serve = lacking.clamp(0.0, power);
+        }
+        self.buy = value;
+        self.excess_price = self.excess_price.max(value);
+        self.store = (-lacking).clamp(0.0, power);
+        self.fill = 0.0;
+        self.sell_most = 0.0;
+    }
+
     /// Adds a quarter hour of the same price.
     pub(crate) fn add(&mut self, next: &PriceBlock) {
         self.store += next.store;

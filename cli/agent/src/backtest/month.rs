@@ -108,9 +108,11 @@ impl Month {
         Money(all.saturating_sub(self.left.0))
     }
 
-    pub(super) fn add(&mut self, site: &Site, rate: Rate, flow: &Flow) {
+    /// Adds an interval at its `settled` energy cost, or else at its prices.
+    pub(super) fn add(&mut self, site: &Site, rate: Rate, flow: &Flow, settled: Option<Money>) {
         let sums = &mut self.sums;
-        sums.bill += (yuan(rate.buy) * flow.bought - yuan(rate.sell) * flow.sold) / 1e3;
+        let priced = (yuan(rate.buy) * flow.bought - yuan(rate.sell) * flow.sold) / 1e3;
+        sums.bill += settled.map_or(priced, yuan_of);
         sums.wear += yuan(site.battery.wear) * flow.given / 1e3;
         sums.bought += flow.bought;
         sums.sold += flow.sold;

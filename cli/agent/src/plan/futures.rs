@@ -10,11 +10,12 @@ use super::span::{Span, joint_scenario_count};
 use super::{Draft, Situation};
 use crate::limits::HORIZON;
 use crate::peak;
-use crate::prices::yuan_of;
+use crate::prices::{Rate, yuan_of};
 use crate::series::watt_hours;
 use crate::setpoint::Setpoint;
 use crate::site::Site;
 use crate::worth::{PriceBlock, ValueCurve};
+use wattle_market::units::Price;
 
 /// The timer decides if the value is this close to the price, as a share of the range between the
 /// highest and lowest price. Chosen on the months before September of SimBench's year.
@@ -117,6 +118,9 @@ pub(super) fn setpoints(
             {
                 hour.excess_price = span.buy + volatility * penalty * yuan_of(charge);
             }
+            if draft.due[later] > 0.0 {
+                hour.deliver(site, net(later) + draft.due[later], draft.delivery_value);
+            }
             hour
         };
         let mut worth = ValueCurve::terminal_value(site, draft.cheapest);
@@ -146,6 +150,11 @@ pub(super) fn setpoints(
         let worth = ValueCurve::mean(worths);
         let sun = span.storable / (site.battery.power() * span.quarters as f64).max(1.0);
         let mut setpoint = match courses {
+            _ if span.due > 0.0 => {
+                // Rounding up keeps later deliveries from outbidding this one.
+                let buy = Price((draft.delivery_value * 1e6) as i64 + 1);
+                worth.setpoint(site, Rate { buy, ..rate }, 0.0, 0.0)
+            }
             // A single scenario has no uncertainty.
             1 => worth.setpoint(site, rate, sun, 0.0),
             _ => {
@@ -161,36 +170,5 @@ pub(super) fn setpoints(
         .iter()
         .zip(&worths)
         .take_while(|(span, _)| span.from < count);
-    let mut setpoints = Vec::from_iter(wanted.map(setpoint));
-    if situation.sales.is_some() {
-        limit_sales(draft, &mut setpoints);
-    }
-    setpoints
-}
-
-/// Stops each span's sales at the neighbors' demand. A setpoint has only charge levels, so this
-/// follows the charge that the setpoints lead to.
-fn limit_sales(draft: &Draft, setpoints: &mut [Setpoint]) {
-    let site = draft.site;
-    let mut held = draft.situation.held.0 as f64;
-
-    for (span, setpoint) in draft.spans.iter().zip(setpoints) {
-        let drawn = (span.saleable + span.servable) / site.battery.discharge_efficiency;
-        setpoint.sell_down_to = if span.saleable > 0.0 {
-            setpoint.sell_down_to.max(watt_hours(held - drawn))
-        } else {
-            Setpoint::IDLE.sell_down_to
-        };
-
-        let quarters = span.quarters as f64;
-        for _ in 0..span.quarters {
-            let flow = site.follow(
-                setpoint,
-                held,
-                span.need / quarters,
-                span.surplus / quarters,
-            );
-            held = flow.held;
-        }
-    }
+    wanted.map(setpoint).collect()
 }

@@ -63,6 +63,8 @@ pub(super) struct Program<'a> {
     pub(super) peak: f64,
     /// What a kilowatt-hour is worth that is left at the end.
     pub(super) left: f64,
+    /// What it is worth to deliver one that was sold.
+    pub(super) delivery_value: f64,
     pub(super) movable: &'a [FlexibleLoad],
     /// For each movable load, the quarter hours of each span in which it may run, and its energy.
     pub(super) windows: &'a [(Vec<usize>, f64)],
@@ -186,12 +188,20 @@ impl Program<'_> {
         let peak = Some(self.peak).filter(|it| is_kept_full && *it > 0.0);
         let limit = site.connection().into_iter().chain(peak);
         let room = limit.fold(f64::INFINITY, f64::min) * span.quarters as f64 - span.need;
-        let gives = if buy >= 0.0 && !is_kept_full {
+        let is_due = span.due > 0.0;
+        let gives = if (buy >= 0.0 || is_due) && !is_kept_full {
             servable
         } else {
             0.0
         };
-        let sells = site.sells_stored && sell <= buy && sell > 0.0 && !is_kept_full;
+        let sells = site.sells_stored && (is_due || sell <= buy && sell > 0.0) && !is_kept_full;
+        // Nothing reaches an order while the site imports, so its own load comes first.
+        let (giving, selling, room) = if is_due {
+            let value = self.delivery_value / price;
+            (1.001 * value, value, 0.0)
+        } else {
+            (buy, sell, room)
+        };
         let saleable = (power - gives).min(span.saleable / unit);
         let left = if place + 1 == self.spans.len() {
             self.left / price
@@ -202,8 +212,8 @@ impl Program<'_> {
         Choice {
             stored: sheet.add(storable, storing + sooner),
             filled: sheet.add((power - storable).min(room / unit), filling + sooner),
-            given: sheet.add(gives, wear - buy + sooner),
-            sold: sheet.add(if sells { saleable } else { 0.0 }, wear - sell + sooner),
+            given: sheet.add(gives, wear - giving + sooner),
+            sold: sheet.add(if sells { saleable } else { 0.0 }, wear - selling + sooner),
             reserve: sheet.add(reserve, -RESERVE_PENALTY - left),
             above: sheet.add(capacity - reserve, -left),
             moved: movable

@@ -3,7 +3,7 @@
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
 
-use super::{Draft, FallbackReason, FlexibleLoad, Plan, Reason, Step};
+use super::{Draft, FallbackReason, FlexibleLoad, Plan, Reason, Step, exports};
 use crate::prices::{Rate, money, yuan};
 use crate::series::watt_hours;
 use crate::setpoint::Setpoint;
@@ -46,6 +46,11 @@ pub(super) fn plan(draft: &Draft, fallback_reason: FallbackReason) -> Plan {
         if situation.sales.is_some() {
             setpoint.sell_down_to = Setpoint::IDLE.sell_down_to;
         }
+        let due = draft.due[later];
+        if due > 0.0 {
+            setpoint.give_down_to = kept;
+            exports::deliver(site, &mut setpoint, held, load - sun + due);
+        }
         let limit = draft.limit.map(watt_hours);
         setpoint.import_most = setpoint.import_most.into_iter().chain(limit).min();
         let flow = site.follow(&setpoint, held, load, sun);
@@ -53,7 +58,12 @@ pub(super) fn plan(draft: &Draft, fallback_reason: FallbackReason) -> Plan {
         let sell = yuan(rate.sell);
         bill += (buy * flow.bought - sell * flow.sold) / 1e3;
         bill_without += (buy * (load - sun).max(0.0) - sell * (sun - load).max(0.0)) / 1e3;
-        let (reason, price) = reason(&flow, held, site, &setpoint, *rate);
+        let (reason, price) = match situation.deliveries {
+            Some(orders) if due > 0.0 && flow.given > 0.0 => {
+                (Reason::DeliversOrder, orders.price(interval))
+            }
+            _ => reason(&flow, held, site, &setpoint, *rate),
+        };
         held = flow.held;
         steps.push(Step {
             from: interval,
@@ -69,7 +79,9 @@ pub(super) fn plan(draft: &Draft, fallback_reason: FallbackReason) -> Plan {
             setpoint,
         });
     }
+    let exported = steps.iter().map(|it| it.sold.0 as f64);
     Plan {
+        shortfalls: exports::shortfalls(situation.deliveries, &steps, exported),
         steps,
         bill: money(bill),
         bill_without: money(bill_without),

@@ -32,6 +32,9 @@ pub(super) struct Span {
     pub(super) storable: f64,
     /// The stored energy that finds a buyer.
     pub(super) saleable: f64,
+    /// The energy that was sold ahead, and its revenue in thousandths of a yuan.
+    pub(super) due: f64,
+    pub(super) due_revenue: f64,
     /// The charge to keep until its end.
     pub(super) reserve: f64,
 }
@@ -42,6 +45,7 @@ pub(super) fn spans(
     situation: &Situation,
     rates: &[Rate],
     saleable: &[f64],
+    due: &[f64],
     reserve: &[f64],
 ) -> Vec<Span> {
     let load = situation.load;
@@ -50,6 +54,14 @@ pub(super) fn spans(
     let single = |from: usize| {
         let (need, surplus) = mean_demand_and_surplus(load, sun, from);
         let usual_sun = sun.map_or(0.0, |sun| sun.quarters()[from].middle);
+        let at = load.first().plus(from as u64);
+        let due_price = situation.deliveries.map_or(0.0, |it| yuan(it.price(at)));
+        // An order takes the solar surplus first, and the place of any sale in the pool.
+        let saleable = if due[from] > 0.0 {
+            (due[from] - surplus).max(0.0)
+        } else {
+            saleable[from]
+        };
         Span {
             from,
             quarters: 1,
@@ -59,8 +71,10 @@ pub(super) fn spans(
             surplus,
             need_most: (load.quarters()[from].high - usual_sun).max(0.0),
             servable: need.min(power),
-            storable: surplus.min(power),
-            saleable: saleable[from],
+            storable: (surplus - due[from]).clamp(0.0, power),
+            saleable,
+            due: due[from],
+            due_revenue: due[from] * due_price,
             reserve: reserve
                 .get(from + 1)
                 .or(reserve.last())
@@ -74,6 +88,7 @@ pub(super) fn spans(
     let begins = |from: usize| match from {
         ..=SINGLE => true,
         _ if from == storm::quarters(situation) => true,
+        _ if (due[from] > 0.0) != (due[from - 1] > 0.0) => true,
         HOURS_TOGETHER.. => hour_is_even(from),
         _ => hour_begins(from),
     };
@@ -109,7 +124,16 @@ impl Span {
         self.servable += single.servable;
         self.storable += single.storable;
         self.saleable += single.saleable;
+        self.due += single.due;
+        self.due_revenue += single.due_revenue;
         self.reserve = single.reserve;
+    }
+
+    /// What an export of `sold` Wh earns, in thousandths of a yuan. A shortfall costs at least the
+    /// retail price.
+    pub(super) fn revenue(&self, sold: f64) -> f64 {
+        let beyond = sold - self.due;
+        self.due_revenue + beyond * if beyond < 0.0 { self.buy } else { self.sell }
     }
 }
 
