@@ -21,6 +21,7 @@ pub(crate) mod language;
 pub(crate) mod layout;
 pub(crate) mod lease_terms;
 pub(crate) mod leaves;
+pub(crate) mod market;
 pub(crate) mod messages;
 pub(crate) mod meter_file;
 pub(crate) mod meter_setup;

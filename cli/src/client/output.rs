@@ -1,5 +1,7 @@
 //! What a command prints on standard output: tables for people, JSON for programs.
 
+mod times;
+
 use std::io::{self, Write};
 
 use serde::Serialize;
@@ -49,6 +51,8 @@ pub(crate) enum PageFormat {
 pub(crate) struct Output<'a> {
     json: bool,
     is_verbose: bool,
+    /// The park's UTC offset, if JSON shows times beside interval numbers.
+    times_offset: Option<i16>,
     writer: Box<dyn Write + 'a>,
     /// The doubts that did not stop the command.
     pub(crate) doubts: Vec<Doubt>,
@@ -63,6 +67,7 @@ impl<'a> Output<'a> {
         Output {
             json,
             is_verbose: false,
+            times_offset: None,
             writer,
             doubts: Vec::new(),
             effect: None,
@@ -72,6 +77,11 @@ impl<'a> Output<'a> {
     /// Makes reports print their details too.
     pub(crate) fn verbose(self, is_verbose: bool) -> Output<'a> {
         Output { is_verbose, ..self }
+    }
+
+    /// Makes JSON show the park time beside each interval number.
+    pub(crate) fn show_times(&mut self, utc_offset_minutes: i16) {
+        self.times_offset = Some(utc_offset_minutes);
     }
 
     /// Whether `--verbose` was given.
@@ -103,8 +113,10 @@ impl<'a> Output<'a> {
         value: &T,
         text: impl FnOnce(&mut dyn Write) -> io::Result<()>,
     ) -> Result<(), Failure> {
-        if self.json && !(self.doubts.is_empty() && self.effect.is_none()) {
-            let mut value = serde_json::to_value(value).map_err(io::Error::from)?;
+        let has_additions =
+            !self.doubts.is_empty() || self.effect.is_some() || self.times_offset.is_some();
+        if self.json && has_additions {
+            let mut value = self.with_times(value)?;
             let doubts = Some(std::mem::take(&mut self.doubts)).filter(|it| !it.is_empty());
             if let Some(object) = value.as_object_mut() {
                 object.extend(doubts.map(|it| ("doubts".to_owned(), json!(it))));
@@ -153,11 +165,33 @@ impl<'a> Output<'a> {
     /// Prints one line of a stream: compact JSON with `--json`, and otherwise the text.
     pub(crate) fn line(&mut self, value: &impl Serialize, text: &str) -> Result<(), Failure> {
         if self.json {
-            writeln!(self.writer, "{}", json!(value))?;
+            let value = self.with_times(value)?;
+            writeln!(self.writer, "{value}")?;
         } else {
             wattle_words::terminal::line(&mut self.writer, text)?;
         }
         Ok(self.writer.flush()?)
+    }
+
+    /// Prints one state of something that is followed: a line of JSON, or else the text.
+    pub(crate) fn update(
+        &mut self,
+        value: &impl Serialize,
+        text: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+    ) -> Result<(), Failure> {
+        if self.json {
+            return self.line(value, "");
+        }
+        text(&mut self.writer)?;
+        Ok(self.writer.flush()?)
+    }
+
+    fn with_times<T: Serialize + ?Sized>(&self, value: &T) -> io::Result<serde_json::Value> {
+        let mut value = serde_json::to_value(value)?;
+        if let Some(offset) = self.times_offset {
+            times::add(&mut value, offset);
+        }
+        Ok(value)
     }
 
     /// Flushes the output.

@@ -10,6 +10,7 @@ mod movable;
 mod plan;
 mod report;
 pub(crate) mod run;
+mod settled;
 mod shifting;
 mod site;
 mod steer;

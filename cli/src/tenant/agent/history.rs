@@ -2,11 +2,11 @@
 
 use tr::tr;
 use wattle_agent::controller::{History, history_start, month_start};
+use wattle_agent::delivery::Deliveries;
 use wattle_agent::limits::HORIZON;
 use wattle_agent::prelude::*;
 use wattle_agent::sales::Sales;
 use wattle_agent::site::{self, ServedMeter};
-use wattle_checks::price::pool_forecast;
 use wattle_client::Client;
 use wattle_client::api::{Extent, MeasuredInterval, Registry, SettledLine};
 use wattle_formats::registration::{CarbonFactor, MeterKind, Point, RuleSet, TariffId};
@@ -20,6 +20,7 @@ use super::args::PointArgs as AgentPointArgs;
 use super::{main_meter, trade};
 use crate::client::accounts::lines;
 use crate::client::failure::Failure;
+use crate::client::market::pool_history;
 use crate::client::park::Park;
 use crate::client::point::point_of;
 use crate::client::settings::Settings;
@@ -60,6 +61,8 @@ pub(super) struct SiteHistory {
     pub(super) supplies: Vec<Supply>,
     /// The stored energy that neighbors would buy, if the agent trades.
     pub(super) sales: Option<Sales>,
+    /// The point's fills, and the open offers for which the battery must be ready.
+    pub(super) deliveries: Deliveries,
     /// The served meter, with its peak and the park's terms for it.
     pub(super) meter: site::Supply,
     /// Whether the battery's own flows are missing from the load, as they should be.
@@ -153,13 +156,23 @@ impl SiteHistory {
         }
         let schedule = registry.price_schedule(&park.genesis);
         let wheeling = horizon(now).map(|at| (at, schedule.terms(at).wheeling));
-        let prices = prices(&schedule, lease.tariff, &lines, from, now, &days)?;
+        let feed_in = |at| registry.terms_of(point, at, &park.genesis).feed_in;
+        let prices = prices(&schedule, lease.tariff, feed_in, &lines, from, now, &days)?;
         let contracts = client
             .billing(Some(participant))?
             .into_iter()
             .flat_map(|status| status.contracts);
+        let mut deliveries = trade::deliveries(&known.point, &client, now)?;
+        if serves == ServedMeter::Main && !std::mem::take(&mut deliveries).is_empty() {
+            warnings.push(tr!(
+                "a battery that serves the main meter does not deliver its point's sell orders; \
+                 cancel them, or plan for this point alone with --serves point"
+            ));
+        }
+        let pool = pool_history(&park)?;
+        let expected = pool.expected(park.status.next_open(), &registry, &park.genesis);
         let sales = trades
-            .then(|| trade::expected_sales(known, &client, (now, &days), &park, &registry))
+            .then(|| trade::expected_sales(known, &client, (now, &days), &pool, &park, &registry))
             .transpose()?;
         if sales.as_ref().is_some_and(Sales::is_empty) {
             warnings.push(tr!(
@@ -169,6 +182,7 @@ impl SiteHistory {
         }
         Ok(SiteHistory {
             sales,
+            deliveries,
             supplies: contracts
                 .filter_map(|contract| contract.at(park.status.next_open()))
                 .collect(),
@@ -187,7 +201,7 @@ impl SiteHistory {
             park_time: park.status.park_time_ms,
             speed: park.status.speed(),
             next_open: park.status.next_open(),
-            pool_price: pool_forecast(park.status.next_open(), &registry, &park.genesis),
+            pool_price: expected.map(|it| it.price),
             wheeling: wheeling.collect(),
             meter,
             excludes_battery,
@@ -208,7 +222,7 @@ impl SiteHistory {
     /// The site at the served meter.
     pub(super) fn site(&self, options: &site::SiteOptions) -> Result<Site, Failure> {
         let mut site = super::site::at(options, &self.meter)?;
-        site.sells_stored = self.sales.is_some();
+        site.sells_stored = self.sales.is_some() || !self.deliveries.is_empty();
         Ok(site)
     }
 
@@ -313,10 +327,11 @@ fn horizon(now: DeliveryInterval) -> impl Iterator<Item = DeliveryInterval> {
     (0..HORIZON as u64).map(move |later| now.plus(later))
 }
 
-/// The prices recorded at settlement, and the schedule's for all other intervals.
+/// The prices recorded at settlement, and the point's scheduled ones for all other intervals.
 fn prices(
     schedule: &PriceSchedule<impl PriceRecords>,
     tariff: TariffId,
+    feed_in: impl Fn(DeliveryInterval) -> Price,
     lines: &[SettledLine],
     from: DeliveryInterval,
     now: DeliveryInterval,
@@ -333,7 +348,7 @@ fn prices(
     };
     let prices = Prices::by(from, now.plus(HORIZON as u64), |at| {
         let buy = known(at, |line| Some(line.retail)).or_else(|| schedule.retail(tariff, at))?;
-        let sell = known(at, |line| line.feed_in).unwrap_or_else(|| schedule.terms(at).feed_in);
+        let sell = known(at, |line| line.feed_in).unwrap_or_else(|| feed_in(at));
         Some(Rate { buy, sell })
     });
     prices.map_err(|error| super::agent_failure(&error))
@@ -377,6 +392,7 @@ impl SiteHistory {
             warnings: Vec::new(),
             supplies: Vec::new(),
             sales: None,
+            deliveries: Deliveries::default(),
         }
     }
 }
@@ -428,7 +444,17 @@ mod tests {
         });
         let lines = [from_value(line).unwrap()];
         let days = Days::new(480, Vec::new()).unwrap();
-        let prices = prices(&schedule, TariffId(1), &lines, yesterday, NOW, &days).unwrap();
+        let feed_in = |at| schedule.terms(at).feed_in;
+        let prices = prices(
+            &schedule,
+            TariffId(1),
+            feed_in,
+            &lines,
+            yesterday,
+            NOW,
+            &days,
+        )
+        .unwrap();
         let rates = [yesterday, NOW, NOW.next(), NOW.plus(2)].map(|at| prices.at(at).unwrap());
         assert_eq!(rates.map(|rate| rate.sell.0), [90, 90, 890, 490]);
         assert_eq!(rates.map(|rate| rate.buy.0), [300, 300, 1_100, 700]);

@@ -8,6 +8,7 @@ use serde::Serialize;
 use tr::tr;
 use wattle_agent::controller::Controller;
 use wattle_agent::prelude::*;
+use wattle_agent::sales::Sales;
 use wattle_client::api::Extent;
 use wattle_words::document::{Block, Document};
 use wattle_words::shown;
@@ -122,6 +123,7 @@ pub(super) fn run(
     let loads = Loads::new(&args.movable, &history);
     let (mut plan, load, sun) = make(&history, site, start, &loads)?;
     let mut warnings = history.warnings.clone();
+    warnings.extend(shortfall_warnings(&plan, history.offset));
     warnings.extend(
         observed
             .iter()
@@ -140,6 +142,9 @@ pub(super) fn run(
     {
         notes.extend(full_text(&plan, site, start, history.offset));
     }
+    notes.extend((!history.deliveries.is_empty()).then(|| {
+        tr!("The plan includes your sell orders. It assumes that those still open will fill.")
+    }));
     include_floor(&mut plan, site);
     let wanted = loads.day_ahead_bid(&plan, &history);
     let report = Report {
@@ -154,6 +159,7 @@ pub(super) fn run(
         plan,
         log: history.log,
     };
+    output.show_times(history.offset);
     output.print(&report, |writer| match args.format {
         PageFormat::Text => write(writer, &report, wanted.as_ref(), &history),
         PageFormat::Html => html(writer, &report, history.offset),
@@ -168,6 +174,19 @@ pub(super) struct Start {
     /// The month's highest interval import.
     pub(super) peak: WattHours,
     pub(super) full_until: Option<DeliveryInterval>,
+}
+
+/// Says what was sold ahead and cannot be delivered.
+pub(super) fn shortfall_warnings(plan: &Plan, offset: i16) -> impl Iterator<Item = String> {
+    plan.shortfalls.iter().map(move |it| {
+        tr!(
+            "the battery cannot deliver {0} kWh of your sell orders from {1} to {2}, and you pay \
+             for what you do not deliver; reduce those that are still open: wattle orders",
+            shown::short_kwh(it.missing.0.into()),
+            wattle_words::moment::plain_text(it.first, offset),
+            wattle_words::moment::day_and_time(it.last.next(), offset).1
+        )
+    })
 }
 
 /// Says when a battery that is kept full will be full.
@@ -218,16 +237,25 @@ pub(super) fn make(
     start: Start,
     loads: &Loads,
 ) -> Result<(Plan, Forecast, Option<Forecast>), Failure> {
-    // The timer and the peak target are fitted to the past at the grid's prices.
+    // The timer is fitted to the past at the grid's prices.
     let mut without_sales = site.clone();
     without_sales.sells_stored = false;
-    let outlook = Controller::new(&without_sales, history.history()).outlook(history.now);
+    let controller = Controller::new(&without_sales, history.history());
+    let outlook = controller
+        .with_sales(history.sales.as_ref())
+        .outlook(history.now);
     let outlook = outlook.map_err(|error| super::agent_failure(&error))?;
     let mut fixed = outlook.load.clone();
     loads.existing.iter().for_each(|load| fixed.exclude(load));
     let mut situation = outlook.situation(start.held, start.peak);
     situation.full_until = start.full_until;
-    situation.sales = history.sales.as_ref();
+    // Without --trade, stored energy leaves the point only for an order.
+    let none = Sales::default();
+    situation.sales = history
+        .sales
+        .as_ref()
+        .or(site.sells_stored.then_some(&none));
+    situation.deliveries = Some(&history.deliveries);
     situation.load = &fixed;
     situation.movable = &loads.windows;
     situation.time_most = Some(TIME_MOST);
@@ -245,6 +273,7 @@ pub(super) fn reason_text(reason: Reason) -> String {
         Reason::FillsReserve => tr!("refill reserve"),
         Reason::ServesDearHours => tr!("supply at peak"),
         Reason::SellsInDearHours => tr!("sell at peak"),
+        Reason::DeliversOrder => tr!("deliver order"),
         Reason::CutsPeak => tr!("peak shaving"),
         Reason::KeepsReserve => tr!("keep reserve"),
         Reason::WaitsForDearerHours => tr!("wait for peak"),
@@ -314,8 +343,8 @@ fn expected(plan: &Plan, site: &Site) -> String {
     if site.sells_stored {
         return tr!(
             "Energy is in kWh. Expected energy cost for this period: {0}, compared with {1} \
-             without the battery. This includes expected sales in the pool, but not purchases \
-             from it or the value of the remaining charge.",
+             without the battery. This includes expected sales to neighbors, but not purchases \
+             from them or the value of the remaining charge.",
             bill,
             without
         );

@@ -16,6 +16,7 @@ use super::args::ReportArgs as AgentReportArgs;
 use super::history::SiteHistory;
 use super::journal::{Note, Notes};
 use super::months::{self, StrategyResult, margin};
+use super::settled::Settlements;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat};
 use crate::client::park::Park;
@@ -44,6 +45,10 @@ struct Report {
     /// The savings over the better baseline strategy. `beside_nothing` compares with no battery.
     beside_rule: Saving,
     beside_nothing: Saving,
+    /// The stored energy that neighbors used in place of the grid's.
+    supplied_to_neighbors: WattHours,
+    /// The metered energy cost, if the ledger settles the served meter.
+    energy_cost: Option<Money>,
     /// The reduction in consumption, or `None` if it cannot be determined.
     unused: Option<ConsumptionSavings>,
     factor: CarbonFactor,
@@ -83,7 +88,14 @@ pub(super) fn report(
         false,
         settings,
     )?;
-    let until = last.at.next().min(history.load.end());
+    let mut until = last.at.next().min(history.load.end());
+    // The ledger settles points, and the utility bills the main meter.
+    let is_settled = last.site.serves == ServedMeter::Point;
+    let mut settled = Settlements::default();
+    if is_settled {
+        settled = Settlements::read(&args.point, &history, from, last.at, settings)?;
+        until = until.min(settled.end());
+    }
     if until <= from {
         return Err(Failure::new(
             Exit::Failure,
@@ -91,7 +103,7 @@ pub(super) fn report(
             tr!("try again later: intervals are settled one hour after delivery"),
         ));
     }
-    let ways = strategy_results(&history, &notes, &last, from, until)?;
+    let ways = strategy_results(&history, &settled, &notes, &last, from, until)?;
     let months = |name: &str| {
         ways.iter()
             .find(|way| way.way == name)
@@ -101,7 +113,18 @@ pub(super) fn report(
     let rule = months::rule(&ways).map_or(&[][..], |way| &way.months);
     let planned = notes.all().iter();
     let planned = planned.filter(|note| (from..until).contains(&note.at));
+    let is_metered = history.stored.is_some();
+    let supplied_to_neighbors = if is_metered {
+        settled.supplied_to_neighbors(until)
+    } else {
+        let sold = |months: &[Month]| months.iter().map(|it| it.sold.0).sum::<i64>();
+        WattHours((sold(own) - sold(months("nothing").unwrap_or_default())).max(0))
+    };
+    let costs = (from.0..until.0).filter_map(|at| settled.cost(DeliveryInterval(at)));
+
     let report = Report {
+        supplied_to_neighbors,
+        energy_cost: (is_metered && is_settled).then(|| Money(costs.map(|it| it.0).sum())),
         point,
         from,
         until,
@@ -119,12 +142,11 @@ pub(super) fn report(
         &history.days,
         [from, until],
     ));
-    document.notes(last.site.sells_stored.then(|| {
-        tr!(
-            "Sales to neighbors are valued at the feed-in price here. To see what they earned, \
-             run: wattle usage"
-        )
-    }));
+    document.notes(
+        (last.site.sells_stored && !is_metered)
+            .then(|| tr!("Simulated sales to neighbors are valued at the feed-in price.")),
+    );
+    output.show_times(history.offset);
     output.document(&report, &document, args.format)
 }
 
@@ -156,19 +178,17 @@ fn unused(
 /// real battery, as metered.
 fn strategy_results(
     history: &SiteHistory,
+    settled: &Settlements,
     notes: &Notes,
     last: &Note,
     from: DeliveryInterval,
     until: DeliveryInterval,
 ) -> Result<Vec<StrategyResult>, Failure> {
+    let rate = |at| Some(settled.rate(at, history.prices.at(at)?));
+    let prices = Prices::by(from, until, rate).map_err(|error| super::agent_failure(&error))?;
     let backtest = |site| {
-        let mut test = Backtest::new(
-            site,
-            &history.load,
-            &history.prices,
-            &history.days,
-            from..until,
-        );
+        let mut test = Backtest::new(site, &history.load, &prices, &history.days, from..until);
+        test.expected = Some(&history.prices);
         test.sun = history.sun.as_ref();
         test.critical = last.site.reserve;
         test
@@ -186,7 +206,9 @@ fn strategy_results(
         ("paper", tr!("simulated"), planned.run_recorded(&told)),
     ];
     let metered = history.stored.as_ref().map(|stored| {
-        let months = test.run_measured(stored);
+        let mut test = test.clone();
+        test.held = test.plausible_charge(stored);
+        let months = test.run_settled(stored, &|at| settled.cost(at));
         ("metered", tr!("metered"), months)
     });
     let ways = runs.into_iter().chain(metered).map(|(way, title, months)| {
@@ -205,9 +227,9 @@ impl Report {
 
     /// The sentences that follow the monthly tables.
     fn sentences(&self, offset: i16) -> Vec<String> {
-        let avoided = self
-            .beside_nothing
-            .avoided_ug(self.factor.milligrams_per_kwh);
+        let factor = self.factor.milligrams_per_kwh;
+        let displaced = i128::from(self.supplied_to_neighbors.0) * i128::from(factor);
+        let avoided = self.beside_nothing.avoided_ug(factor) + displaced;
         let weight = shown::kilograms(avoided.abs());
         let carbon = match avoided {
             ..0 => tr!(
@@ -231,6 +253,18 @@ impl Report {
             factor.year
         );
         let mut sentences = months::sums(&self.ways, self.own());
+        sentences.extend(self.energy_cost.map(|cost| {
+            tr!(
+                "The metered result includes the settled energy cost of {}, as in `wattle usage`.",
+                shown::amount(cost)
+            )
+        }));
+        if self.supplied_to_neighbors.0 > 0 {
+            sentences.push(tr!(
+                "Neighbors used {} kWh from the battery, which they did not import.",
+                shown::short_kwh(self.supplied_to_neighbors.0.into())
+            ));
+        }
         sentences.extend([carbon, unused, planned]);
         sentences
     }
@@ -246,6 +280,7 @@ fn document(report: &Report, offset: i16) -> Document {
     document.notes([period]);
     let money = report.beside_rule;
     let grid = report.beside_nothing;
+    let avoided_import = grid.bought.0 + report.supplied_to_neighbors.0;
     let verified = report
         .unused
         .filter(|unused| unused.energy.0.abs() > unused.margin.0);
@@ -257,7 +292,7 @@ fn document(report: &Report, offset: i16) -> Document {
         ),
         (
             tr!("grid import avoided by the battery"),
-            format!("{} kWh", shown::short_kwh(grid.bought.0.into())),
+            format!("{} kWh", shown::short_kwh(avoided_import.into())),
             grid.bought_margin
                 .map(|energy| shown::short_kwh(energy.0.into())),
         ),

@@ -15,7 +15,7 @@ use super::args::{PointArgs as AgentPointArgs, WeatherArgs};
 use super::history::SiteHistory;
 use super::journal::{Note, Notes};
 use super::movable::MovableLoad;
-use super::plan::{Start, full_text, make, reason_text};
+use super::plan::{Start, full_text, make, reason_text, shortfall_warnings};
 use super::shifting::{BidEnergy, BlockBid, Loads};
 use super::steer::{GatewayBattery, Observation};
 use super::{site, weather};
@@ -208,7 +208,8 @@ fn step(
         .iter()
         .cloned()
         .chain(warnings)
-        .chain(backup);
+        .chain(backup)
+        .chain(shortfall_warnings(&plan, history.offset));
     let mut remarks = Vec::from_iter(warnings.map(|text| tr!("warning: {}", text)));
     remarks.push(site::text(site));
     remarks.push(super::months::demand_text(site));

@@ -1,15 +1,18 @@
-//! Places orders for energy that is forecast with high confidence, and estimates the sales of
-//! stored energy. The key may be a delegate's, whose limits the ledger enforces.
+//! Places orders for energy that is forecast with high confidence, and finds what stored energy is
+//! sold or could be. The key may be a delegate's, whose limits the ledger enforces.
 
 use tr::tr;
+use wattle_agent::delivery::Deliveries;
 use wattle_agent::forecast::Quantiles;
+use wattle_agent::limits::HORIZON;
 use wattle_agent::order::Order;
 use wattle_agent::prelude::*;
 use wattle_agent::sales::{DAYS_BACK, Demand, Ratings, Sales};
-use wattle_checks::price::{pool_buyers_watts, stored_energy_forecast};
+use wattle_checks::price::{PoolHistory, pool_buyers_watts, stored_energy_forecast};
 use wattle_client::Client;
 use wattle_client::api::{RegisteredPoint, Registry};
 use wattle_formats::event::OrderItem;
+use wattle_formats::registration::Point;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_office::plan::order::{Execution, placement};
@@ -22,11 +25,39 @@ use crate::client::failure::Failure;
 use crate::client::park::{Park, TENANT_KEY};
 use crate::client::settings::Settings;
 
+/// What a point has to deliver. An auction fills an offer only five minutes before delivery, which
+/// is too late to charge for it, so open offers count too.
+pub(super) fn deliveries(
+    point: &Point,
+    client: &Client,
+    now: DeliveryInterval,
+) -> Result<Deliveries, Failure> {
+    // `now` is planned shortly before it starts, while the interval before is still delivering.
+    let fills = client.trades(point.participant, now.minus(1), now.plus(HORIZON as u64))?;
+    // Fills are read first, so that an order that fills meanwhile does not count twice.
+    let open = client.orders(point.participant)?.orders;
+
+    let mut deliveries = Deliveries::default();
+    for fill in fills.trades.iter().filter(|it| it.point == point.id) {
+        deliveries.add(fill.interval, fill.side, fill.filled, fill.price);
+    }
+    for order in open
+        .iter()
+        .filter(|it| it.point == point.id && it.side == Side::Sell)
+    {
+        if order.interval < now.plus(HORIZON as u64) {
+            deliveries.add(order.interval, order.side, order.quantity, order.limit);
+        }
+    }
+    Ok(deliveries)
+}
+
 /// What the pool would buy from a point's battery, judging by the point's own settlements.
 pub(super) fn expected_sales(
     known: &RegisteredPoint,
     client: &Client,
     (now, days): (DeliveryInterval, &Days),
+    pool: &PoolHistory,
     park: &Park<'_>,
     registry: &Registry,
 ) -> Result<Sales, Failure> {
@@ -52,7 +83,8 @@ pub(super) fn expected_sales(
     let neighbors = pool_buyers_watts(point.id, now, registry);
     let ratings = Ratings::new(point.generation_w, neighbors);
     let price = |at| {
-        stored_energy_forecast(point.generation_w, at, (registry, &park.genesis))
+        pool.recent_price(at, registry, &park.genesis)
+            .or_else(|| stored_energy_forecast(point.generation_w, at, (registry, &park.genesis)))
             .filter(|price| known.ask_limit <= *price)
     };
     Ok(Sales::expect(now, days, ratings, price, |at| {
@@ -76,7 +108,8 @@ pub(super) fn next_order(
     let wheeling = *history.wheeling.get(&history.next_open)?;
     Order::of(history.next_open, (load, sun?), rate, wheeling)?
         .at_pool_price(history.pool_price)
-        .uncontracted(history.point, &history.supplies)
+        .uncontracted(history.point, &history.supplies)?
+        .after_sales(history.deliveries.due(history.next_open))
 }
 
 /// Signs and sends the order. If it gets no outcome, it stays in the outbox and is resent first.
