@@ -166,6 +166,7 @@ fn overview(root: &Command) -> String {
     lines.push(tr!(
         "Examples: wattle COMMAND --help. More commands by topic: wattle commands"
     ));
+    lines.push(tr!("Shell completions and man pages: wattle manual DIR"));
     lines.join("\n")
 }
 

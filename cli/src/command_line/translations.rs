@@ -92,7 +92,7 @@ fn written_elsewhere() -> Vec<String> {
     let sentences = sentences.into_iter().map(str::to_owned);
     let refusals = Rejection::ALL.iter().map(|rule| rule.sentence().to_owned());
     let words = wattle_program::WORDS.map(str::to_owned);
-    let mut help = Vec::new();
+    let mut help = vec![wattle_program::INSTALLED.to_owned()];
     let mut command = super::Args::command();
     command.build();
     help_of(&command, &mut help);

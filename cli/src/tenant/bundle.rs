@@ -36,6 +36,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
+    output.show_times(park.offset());
     match command {
         BundleCommand::Place(args) => place(args, &park, settings, output),
         BundleCommand::List(args) => list(args, &park, output),

@@ -7,6 +7,7 @@ mod worst_case;
 use serde::Serialize;
 use tr::tr;
 use wattle_checks::order::CheckTime;
+use wattle_checks::price::PoolHistory;
 use wattle_client::api::{EventOutcome, ItemOutcome, MeasuredInterval, OpenOrder, Registry, Trade};
 use wattle_formats::event::{OrderId, OrderItem};
 use wattle_formats::keys::{PublicKey, SigningKey};
@@ -23,6 +24,7 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 
 use crate::client::failure::Failure;
+use crate::client::market::pool_history;
 use crate::client::order_name::short;
 use crate::client::output::Output;
 use crate::client::park::{Park, RecordedEvent, TENANT_KEY, WhoArgs};
@@ -43,7 +45,15 @@ pub(crate) fn run(
     match command {
         OrderCommand::Place(args) => {
             let items = items(args, &park, settings)?;
-            place(&items, &args.options, &park, &park.registry()?, output)
+            let pool = pool_history(&park)?;
+            place(
+                &items,
+                &args.options,
+                &pool,
+                &park,
+                &park.registry()?,
+                output,
+            )
         }
         OrderCommand::Cancel(args) => cancel(args, &park, output),
         OrderCommand::Change(args) => change::change(args, &park, output),
@@ -71,17 +81,21 @@ pub(crate) fn trade(
     let park = Park::open(settings)?;
     let first = park.next_open(args.at.map(|at| at.start))?;
     let registry = park.registry()?;
+    let pool = pool_history(&park)?;
     let suggested = |at| {
-        planner::suggested_limit(point, at, side, park.office(&registry))
+        planner::pool_limit(point, at, side, &pool, park.office(&registry))
             .ok_or(Rejection::UnknownPoint)
     };
     let Some(limit) = args.price else {
-        let price = suggested(first)?;
+        let mut price = shown::unit_price(suggested(first)?);
+        if let Some(expected) = pool.expected(first, &registry, &park.genesis) {
+            price = tr!("{0} ({1})", price, expected.source.text());
+        }
         return Err(Failure::usage(
             tr!("--price is missing"),
             tr!(
                 "add --price pool for the expected pool price, which is {0} at {1}",
-                shown::unit_price(price),
+                price,
                 park.interval_text(first)
             ),
         ));
@@ -100,7 +114,7 @@ pub(crate) fn trade(
             limit,
         });
     }
-    place(&items, &args.options, &park, &registry, output)
+    place(&items, &args.options, &pool, &park, &registry, output)
 }
 
 /// The outcome of an order event, with the IDs assigned to its orders.
@@ -118,10 +132,12 @@ struct PlacementOutcome<'a> {
 fn place(
     items: &[OrderItem],
     args: &OrderOptions,
+    pool: &PoolHistory,
     park: &Park<'_>,
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
+    output.show_times(park.offset());
     let key = order_key(args.dry_run, park)?;
     let participant = match &key {
         Some(key) if args.dry_run => park.holder(&key.public()).ok(),
@@ -141,6 +157,7 @@ fn place(
         .and_then(|key| sellers_past(items, key, park, registry));
     let now = now(park);
     let mut trader = Trader::new(&now, participant);
+    trader.pool = Some(pool);
     trader.output = past
         .as_ref()
         .map(|(recent, contracts)| (&recent[..], &contracts[..]));
@@ -342,7 +359,7 @@ pub(crate) fn cancel(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    if args.all {
+    if args.orders.is_empty() {
         return change::cancel_all(&args.filter, park, output);
     }
     let key = park.key(TENANT_KEY)?;
@@ -382,6 +399,7 @@ pub(crate) fn list(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
+    output.show_times(park.offset());
     let key = park.key_for(args)?;
     let own = key.public();
     let (client, participant) = park.private_with(key, args)?;

@@ -32,6 +32,7 @@ pub(crate) fn run(
     }
     output.check_format(args.format != ReportFormat::Text)?;
     let park = Park::open(settings)?;
+    output.show_times(park.offset());
     let period = park.period(&args.range.period)?;
     let (client, participant) = park.private_of(&args.range.who)?;
     let registry = park.registry()?;

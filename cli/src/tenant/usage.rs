@@ -41,6 +41,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     output.check_format(args.format != ReportFormat::Text)?;
     let park = Park::open(settings)?;
+    output.show_times(park.offset());
     let period = match args.month {
         Some(month) => month.intervals(park.offset())?,
         None => week(args, &park)?,

@@ -34,7 +34,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-pub use words::WORDS;
+pub use words::{INSTALLED, WORDS};
 
 /// The command that each program has besides its own.
 const MANUAL: &str = "manual";
@@ -48,14 +48,21 @@ pub fn parse<P: Parser>(
     version: &'static str,
     arguments: impl IntoIterator<Item = OsString>,
 ) -> Result<P, ExitCode> {
-    parse_command(command::<P>(version), version, arguments, |error| {
-        // Ignore write errors, because the reader may have closed the pipe.
-        let _ = error.print();
-    })
+    parse_command(
+        command::<P>(version),
+        version,
+        arguments,
+        INSTALLED,
+        |error| {
+            // Ignore write errors, because the reader may have closed the pipe.
+            let _ = error.print();
+        },
+    )
 }
 
 /// Like `parse`, in another language. `translate` maps English text to its translation, and returns
-/// unknown text unchanged. It is called for every help text and for [`WORDS`].
+/// unknown text unchanged. It is called for every help text and for [`WORDS`] and
+/// [`INSTALLED`].
 ///
 /// # Errors
 /// As [`parse`].
@@ -65,22 +72,29 @@ pub fn parse_in<P: Parser>(
     translate: &dyn Fn(&str) -> String,
 ) -> Result<P, ExitCode> {
     let command = words::translated(command::<P>(version), translate);
-    parse_command(command, version, arguments, |error| {
-        words::print(error, translate);
-    })
+    parse_command(
+        command,
+        version,
+        arguments,
+        &translate(INSTALLED),
+        |error| {
+            words::print(error, translate);
+        },
+    )
 }
 
 fn parse_command<P: Parser>(
     parser: Command,
     version: &'static str,
     arguments: impl IntoIterator<Item = OsString>,
+    installed: &str,
     print: impl FnOnce(&clap::Error),
 ) -> Result<P, ExitCode> {
     let parsed = parser.try_get_matches_from(arguments).and_then(|typed| {
         let folder = typed.subcommand_matches(MANUAL);
         let folder = folder.and_then(|typed| typed.get_one::<PathBuf>("folder"));
         match folder {
-            Some(folder) => Ok(Err(write_manual(command::<P>(version), folder))),
+            Some(folder) => Ok(Err(write_manual(command::<P>(version), folder, installed))),
             None => P::from_arg_matches(&typed).map(Ok),
         }
     });
@@ -103,9 +117,13 @@ pub fn command<P: Parser>(version: &'static str) -> Command {
     P::command().version(version).subcommand(manual)
 }
 
-fn write_manual(program: Command, folder: &std::path::Path) -> ExitCode {
+fn write_manual(program: Command, folder: &std::path::Path, heading: &str) -> ExitCode {
     match manual::write(program, folder) {
-        Ok(()) => ExitCode::SUCCESS,
+        Ok(paths) => {
+            eprintln!("{heading}");
+            paths.iter().for_each(|it| eprintln!("  {}", it.display()));
+            ExitCode::SUCCESS
+        }
         Err((path, error)) => {
             let path = path.display();
             eprintln!("error: cannot write {path}: {error}\nnext: choose a writable directory");

@@ -5,8 +5,12 @@ use clap_complete::Shell;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-/// Writes a man page per command and a completion file per shell, replacing existing files.
-pub(crate) fn write(mut program: Command, share: &Path) -> Result<(), (PathBuf, io::Error)> {
+/// Writes a man page per command and a completion file per shell, replacing existing files. Returns
+/// the directory of the pages, and then the completion files.
+pub(crate) fn write(
+    mut program: Command,
+    share: &Path,
+) -> Result<Vec<PathBuf>, (PathBuf, io::Error)> {
     program = program.disable_help_subcommand(true);
     program.build();
     let program = unabridged(program);
@@ -20,15 +24,19 @@ pub(crate) fn write(mut program: Command, share: &Path) -> Result<(), (PathBuf, 
         ),
         (Shell::Zsh, "zsh/site-functions", format!("_{name}")),
     ];
+    let pages = made(share.join("man/man1"))?;
+    let mut written = vec![pages.clone()];
     for (shell, folder, file) in shells {
         let folder = made(share.join(folder))?;
         let mut text = Vec::new();
         clap_complete::generate(shell, &mut program.clone(), &name, &mut text);
         let path = folder.join(file);
-        fs::write(&path, text).map_err(|error| (path, error))?;
+        fs::write(&path, text).map_err(|error| (path.clone(), error))?;
+        written.push(path);
     }
-    let folder = made(share.join("man/man1"))?;
-    clap_mangen::generate_to(program, &folder).map_err(|error| (folder, error))
+
+    clap_mangen::generate_to(program, &pages).map_err(|error| (pages, error))?;
+    Ok(written)
 }
 
 /// Shows the global options and the subcommands that a program leaves out of its help.

@@ -25,7 +25,10 @@ const CONFLICT: &str = "{0} cannot be used with {1}";
 const SIMILAR: &str = "did you mean: {}";
 const MORE: &str = "For more information, try '--help'.";
 
-/// This crate's own translatable messages. Braces mark placeholders.
+/// The translatable heading of the paths that `manual` wrote.
+pub const INSTALLED: &str = "Installed man pages, and completions that work in a new shell:";
+
+/// This crate's other translatable messages. Braces mark placeholders.
 pub const WORDS: [&str; 18] = [
     USAGE, COMMANDS, ARGUMENTS, OPTIONS, DEFAULT, VALUES, HELP, VERSION, HELP_OF, ERROR, UNKNOWN,
     NO_COMMAND, INVALID, BAD_VALUE, MISSING, CONFLICT, SIMILAR, MORE,

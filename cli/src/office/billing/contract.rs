@@ -19,6 +19,7 @@ use super::args::{ContractCommand, OfferArgs};
 use crate::client::accounts;
 use crate::client::billing_rules::{reader, rules};
 use crate::client::failure::Failure;
+use crate::client::market::pool_history;
 use crate::client::output::{Output, PageFormat};
 use crate::client::park::{Park, REGISTRAR_KEY, TENANT_KEY};
 use crate::client::participant;
@@ -131,7 +132,8 @@ fn preview(
     registry: &Registry,
 ) -> Result<(), Failure> {
     let now = DeliveryInterval::containing(park.status.park_time_ms);
-    let comparison = Comparison::new(offer, registry, &park.genesis, now);
+    let pool = pool_history(park)?;
+    let comparison = Comparison::new(offer, registry, &park.genesis, now).with_pool(&pool);
     let reader = park.holder(&key.public()).ok();
     let own = registry.points.iter().map(|row| &row.point);
     let mut own = own

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use clap::Args;
 use serde::Serialize;
@@ -22,6 +21,7 @@ use wattle_words::{moment, shown};
 use super::view::resolve_participant;
 use crate::client::failure::Failure;
 use crate::client::leaves::Leaves;
+use crate::client::market::{POLL_PAUSE, outlast_outage};
 use crate::client::output::Output;
 use crate::client::park::Park;
 use crate::client::participant;
@@ -32,7 +32,6 @@ use crate::client::settings::Settings;
 const PAGE_ENTRIES: u64 = 1_000;
 /// The search for the newest lines goes back at most this many entries.
 const SEARCHED_MAX: u64 = 50_000;
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// `wattle log tail`.
 #[derive(Debug, Args)]
@@ -136,7 +135,11 @@ pub(super) fn run(
         return read_own_view(&client, tenant, args, settings, output);
     }
 
-    let start = explain_missing_route(client.log_page(u64::MAX, language(), None));
+    let log = NodeLog {
+        client: &client,
+        tenant,
+    };
+    let start = explain_missing_route(log.page(u64::MAX, None));
     let start = start.map_err(|failure| match tenant {
         Some(_) => failure.with_next(tr!("omit --follow to see your own entries")),
         None => failure,
@@ -151,13 +154,17 @@ pub(super) fn run(
 
     let end = start.log.committed;
     if args.from.is_none() {
-        selection.search_back(&client, end)?;
+        selection.search_back(&log, end)?;
         selection.print(0, output)?;
     }
 
     let mut next = args.from.unwrap_or(end);
     while args.follow || next < end {
-        let page = next_page(&client, next, start.restores, args.follow)?;
+        let page = if args.follow {
+            log.await_page(next, start.restores)?
+        } else {
+            log.page(next, Some(start.restores))?
+        };
         next = page.next;
         page.lines.into_iter().for_each(|it| selection.add(it));
         // The last row may be a summary that the next page continues.
@@ -196,27 +203,35 @@ fn language() -> &'static str {
     }
 }
 
-/// A follower outlasts an outage, because every node has the same entry under the same number.
-fn next_page(
-    client: &Client,
-    from: u64,
-    restores: u64,
-    is_patient: bool,
-) -> Result<LogPage, ClientError> {
-    let mut has_warned = false;
-    loop {
-        match client.log_page(from, language(), Some(restores)) {
-            Err(error) if is_patient && error.is_outage() => {
-                if !std::mem::replace(&mut has_warned, true) {
-                    inform!(
-                        "{}",
-                        tr!("No node answers. Waiting to continue at entry {}.", from)
-                    );
-                }
-                std::thread::sleep(RETRY_PAUSE);
-            }
-            result => return result,
+/// The entries on a node that the user may read.
+struct NodeLog<'a> {
+    client: &'a Client,
+    /// The user, who then reads only the entries of its view.
+    tenant: Option<ParticipantId>,
+}
+
+impl NodeLog<'_> {
+    fn page(&self, from: u64, restores: Option<u64>) -> Result<LogPage, ClientError> {
+        let Some(tenant) = self.tenant else {
+            return self.client.log_page(from, language(), restores);
+        };
+        let mut page = self.client.view_page(tenant, from, language(), restores)?;
+        // A tenant would take the whole park's pool for its own.
+        page.lines.iter_mut().for_each(|it| it.pool = None);
+        Ok(page)
+    }
+
+    /// A follower outlasts an outage, because every node has the same entry under the same number.
+    fn await_page(&self, from: u64, restores: u64) -> Result<LogPage, ClientError> {
+        let page = outlast_outage(
+            || tr!("No node answers. Waiting to continue at entry {}.", from),
+            || self.page(from, Some(restores)),
+        )?;
+        // The node waits for the office, but not for a tenant.
+        if self.tenant.is_some() && page.next == from {
+            std::thread::sleep(POLL_PAUSE);
         }
+        Ok(page)
     }
 }
 
@@ -316,13 +331,13 @@ impl Selection<'_> {
     }
 
     /// Selects the newest rows before `end`.
-    fn search_back(&mut self, client: &Client, end: u64) -> Result<(), Failure> {
+    fn search_back(&mut self, log: &NodeLog<'_>, end: u64) -> Result<(), Failure> {
         let mut pages = Vec::new();
         let mut first = end;
         let mut found = 0;
         while found < self.args.lines && first > end.saturating_sub(SEARCHED_MAX) {
             let from = first.saturating_sub(PAGE_ENTRIES);
-            let mut lines = client.log_page(from, language(), None)?.lines;
+            let mut lines = log.page(from, None)?.lines;
             lines.retain(|it| it.entry < first && self.is_wanted(it));
             found += lines.iter().filter(|it| !self.is_summarized(it)).count();
             pages.push(lines);

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use serde::Serialize;
 use tr::tr;
 use wattle_checks::participant::ParticipantLabel;
-use wattle_checks::price;
+use wattle_checks::price::{PoolHistory, PriceSource};
 use wattle_client::Client;
 use wattle_client::api::{ClearedInterval, OpenOrder, RegisteredPoint, Registry, Trade};
 use wattle_formats::keys::{PublicKey, SigningKey};
@@ -23,6 +23,7 @@ use wattle_reports::usage::{Period, Span, Totals};
 use super::balance::AccountReport;
 use crate::client::accounts;
 use crate::client::failure::Failure;
+use crate::client::market::pool_history;
 use crate::client::output::Output;
 use crate::client::park::{
     Park, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY, TREASURER_KEY, open_outbox,
@@ -53,6 +54,8 @@ struct Overview {
     open_orders: usize,
     /// The expected pool price of the next interval.
     expected_pool_price: Option<Price>,
+    /// What that price is based on.
+    expected_pool_price_source: Option<PriceSource>,
     /// The latest fills for delivery since yesterday.
     recent_fills: Vec<Trade>,
     /// The solar contracts that wait for this tenant's acceptance.
@@ -86,6 +89,7 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         return Err(failure);
     }
     let park = Park::open(settings)?;
+    output.show_times(park.offset());
     let registry = park.registry()?;
     let key = key(settings)?;
     let role = match &key {
@@ -178,6 +182,8 @@ fn fetch_overview(
     let next = park.next_open(None)?;
     let day = next.minus(DeliveryInterval::PER_DAY);
     let cleared = park.client.prices(day, next)?.intervals;
+    let pool = pool_history(park)?;
+    let expected = pool.expected(next, registry, &park.genesis);
     let public = key.as_ref().map(SigningKey::public);
     let mut balance = None;
     let mut open_orders = 0;
@@ -189,7 +195,7 @@ fn fetch_overview(
         balance = Some(AccountReport::fetch(park, registry, &client, whose)?);
         let orders = client.orders(whose)?.orders;
         open_orders = orders.len();
-        offer = best_offer(&client, whose, &orders, park, registry)?;
+        offer = best_offer(&client, whose, &orders, &pool, park, registry)?;
         recent_fills = client
             .trades(whose, day, next.plus(ORDER_HORIZON_INTERVALS))?
             .trades;
@@ -202,7 +208,8 @@ fn fetch_overview(
         awaited_buyers(contract, next).any(|id| own.clone().any(|it| it.point.id == id))
     });
     Ok(Overview {
-        expected_pool_price: price::pool_forecast(next, registry, &park.genesis),
+        expected_pool_price: expected.map(|it| it.price),
+        expected_pool_price_source: expected.map(|it| it.source),
         month: None,
         recent_fills,
         waiting_offers,
@@ -227,6 +234,7 @@ fn best_offer(
     client: &Client,
     tenant: ParticipantId,
     orders: &[OpenOrder],
+    pool: &PoolHistory,
     park: &Park<'_>,
     registry: &Registry,
 ) -> Result<Option<Offer>, Failure> {
@@ -244,7 +252,9 @@ fn best_offer(
         .iter()
         .filter(|it| it.point.participant == tenant);
     let offers = own.filter_map(|known| {
-        Buyer::new(known, orders, &recent).best_offer(&periods, (registry, &park.genesis))
+        Buyer::new(known, orders, &recent)
+            .with_pool(pool)
+            .best_offer(&periods, (registry, &park.genesis))
     });
     Ok(offers.max_by_key(Offer::saving))
 }

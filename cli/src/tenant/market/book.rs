@@ -5,14 +5,18 @@ use std::io::{self, Write};
 use clap::Args as ClapArgs;
 use serde::Serialize;
 use tr::tr;
-use wattle_client::api::{Book, BookPeriod, Level, OrderBooks};
+use wattle_client::ClientError;
+use wattle_client::api::{Book, BookPeriod, Level, OrderBooks, Status};
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::registration::MarketMode;
+use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_reports::offers::period_text;
+use wattle_words::moment::minute_text;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
 use crate::client::failure::Failure;
+use crate::client::market::{POLL_PAUSE, outlast_outage};
 use crate::client::output::Output;
 use crate::client::park::Park;
 use crate::client::settings::Settings;
@@ -25,6 +29,10 @@ pub(crate) struct BookArgs {
     /// open]
     #[arg(long, visible_alias = "at", value_name = "TIME")]
     pub(crate) interval: Option<TimeRange>,
+
+    /// Show the book again whenever it changes
+    #[arg(short, long)]
+    pub(crate) follow: bool,
 }
 
 /// The book of the first interval, and the periods with orders.
@@ -33,6 +41,9 @@ struct Report {
     #[serde(flatten)]
     book: Book,
     periods: Vec<BookPeriod>,
+    /// Whether only that interval is shown.
+    #[serde(skip)]
+    is_single: bool,
 }
 
 pub(crate) fn run(
@@ -41,33 +52,94 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let (first, later) = match args.interval {
-        Some(range) => (
+    output.show_times(park.offset());
+    let range = match args.interval {
+        Some(range) => Some((
             range.start.interval(park.clock())?,
             u64::from(range.intervals) - 1,
-        ),
-        None => (park.status.next_gate, ORDER_HORIZON_INTERVALS),
+        )),
+        None => None,
+    };
+    let read = |status: &Status| {
+        let (first, later) = range.unwrap_or((status.next_gate, ORDER_HORIZON_INTERVALS));
+        Report::read(first, later, &park)
     };
 
-    // An older node lists no periods, so only the first interval is shown.
-    let book = park.client.book(first)?;
-    let listed = match later {
-        0 => None,
-        _ => park.client.order_books(first, first.plus(later))?,
-    };
-    let is_single = listed.is_none();
-    let periods = listed
-        .unwrap_or_else(|| OrderBooks::of([book.clone()], park.offset()))
-        .periods;
+    let mut report = read(&park.status)?;
+    if !args.follow {
+        return output.print(&report, |writer| report.write(writer, &park));
+    }
 
-    let report = Report { book, periods };
-    output.print(&report, |writer| {
-        if is_single {
-            write_interval(writer, &report.book, &park)
-        } else {
-            write_periods(writer, &report.periods, park.offset())
+    let mut time = park.status.park_time_ms;
+    loop {
+        output.update(&report, |writer| {
+            writeln!(
+                writer,
+                "{}",
+                tr!("As of {}", minute_text(time, park.offset()))
+            )?;
+            report.write(writer, &park)?;
+            writeln!(writer)
+        })?;
+        (report, time) = next_change(&report, read, &park)?;
+    }
+}
+
+/// Waits until the book differs from `shown`, and returns it with the park time.
+fn next_change(
+    shown: &Report,
+    read: impl Fn(&Status) -> Result<Report, ClientError>,
+    park: &Park<'_>,
+) -> Result<(Report, Timestamp), ClientError> {
+    loop {
+        std::thread::sleep(POLL_PAUSE);
+        let (report, time) = outlast_outage(
+            || tr!("No node answers. Waiting to continue."),
+            || {
+                let status = park.client.status()?;
+                Ok((read(&status)?, status.park_time_ms))
+            },
+        )?;
+        if report.differs_from(shown) {
+            return Ok((report, time));
         }
-    })
+    }
+}
+
+impl Report {
+    /// The books of `first` and of this many `later` intervals.
+    fn read(first: DeliveryInterval, later: u64, park: &Park<'_>) -> Result<Report, ClientError> {
+        // An older node lists no periods, so only the first interval is shown.
+        let book = park.client.book(first)?;
+        let listed = match later {
+            0 => None,
+            _ => park.client.order_books(first, first.plus(later))?,
+        };
+
+        let is_single = listed.is_none();
+        let periods = listed
+            .unwrap_or_else(|| OrderBooks::of([book.clone()], park.offset()))
+            .periods;
+        Ok(Report {
+            book,
+            periods,
+            is_single,
+        })
+    }
+
+    fn differs_from(&self, other: &Report) -> bool {
+        let heading = |it: &Book| (it.interval, it.open, it.mode, it.traded.clone());
+        self.periods != other.periods
+            || self.is_single && heading(&self.book) != heading(&other.book)
+    }
+
+    fn write(&self, writer: &mut dyn Write, park: &Park<'_>) -> io::Result<()> {
+        if self.is_single {
+            write_interval(writer, &self.book, park)
+        } else {
+            write_periods(writer, &self.periods, park.offset())
+        }
+    }
 }
 
 /// The usual layout: the highest offer at the top, and the best offer and bid in the middle.

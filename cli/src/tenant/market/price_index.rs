@@ -17,6 +17,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
+    output.show_times(park.offset());
     let index = parts(
         park.period(args)?,
         |from, to| park.client.price_index(from, to),

@@ -12,6 +12,7 @@ use wattle_words::terminal::paragraph;
 
 use crate::client::accounts::await_draft;
 use crate::client::failure::Failure;
+use crate::client::market::pool_history;
 use crate::client::output::Output;
 use crate::client::park::{Park, PeriodArgs, TENANT_KEY, parts};
 use crate::client::records::if_available;
@@ -35,6 +36,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
+    output.show_times(park.offset());
     let period = park.period(args)?;
     let mut spare = None;
     // Without a key, the node's latest draft has to do.
@@ -97,14 +99,16 @@ fn spare_power(park: &Park<'_>, key: SigningKey) -> Result<Option<(Surplus, Docu
     let surplus = if_available(park.private_client(key).surplus())?.flatten();
 
     let registry = park.client.registry()?;
+    let pool = pool_history(park)?;
     let now = park.office(&registry).now;
     let own = registry
         .points
         .iter()
         .find(|it| it.point.participant == tenant && it.until.is_none_or(|end| end > now));
     Ok(surplus.zip(own).and_then(|(surplus, own)| {
-        let document = wattle_reports::surplus::document(
+        let document = wattle_reports::surplus::spare_hours(
             &surplus,
+            &pool,
             own.point.id,
             now,
             &registry,

@@ -27,6 +27,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
+    output.show_times(park.offset());
     let mut period = park.period(&args.period)?;
     // Deliveries are summed by day, so the text does not start in the middle of one unless asked.
     if !output.is_json() && args.period.from.is_none() {
@@ -58,7 +59,7 @@ pub(crate) fn run(
     );
     let totals: Totals = Totals::by_interval(&settled).iter().sum();
     let total = TradedEnergy::of_totals(&totals);
-    let undelivered = TradedEnergy::of_charges(&totals.charges).bought - total.bought;
+    let undelivered = total.from_grid - TradedEnergy::of_charges(&totals.charges).from_grid;
     let deliveries = deliveries(&settled, &trades.trades, park.offset());
     let lapsed = |from, to| client.lapsed_orders(participant, from, to);
     let mut orders = [

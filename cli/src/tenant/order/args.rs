@@ -120,7 +120,7 @@ pub(crate) struct OrderOptions {
 #[derive(Debug, ClapArgs)]
 pub(crate) struct CancelArgs {
     /// Short IDs from `wattle orders`, such as 7-0, or full IDs
-    #[arg(value_name = "ORDER", required_unless_present = "all",
+    #[arg(value_name = "ORDER", required_unless_present_any = ["all", "interval"],
         conflicts_with_all = ["all", "point", "interval"])]
     pub(crate) orders: Vec<OrderName>,
 
@@ -161,9 +161,9 @@ pub(crate) struct CancelAllArgs {
     #[arg(long)]
     pub(crate) point: Option<u32>,
 
-    /// Cancel only orders for the interval that starts at this time
+    /// Cancel only orders for this interval or range, such as 11:00 or 'tomorrow 11:00-14:00'
     #[arg(long, visible_alias = "at", value_name = "TIME")]
-    pub(crate) interval: Option<Moment>,
+    pub(crate) interval: Option<TimeRange>,
 }
 
 /// A limit price.

@@ -2,6 +2,7 @@
 
 use tr::tr;
 use wattle_formats::event::OrderChange;
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_office::plan::order as planner;
 use wattle_office::plan::order::Trader;
@@ -62,29 +63,45 @@ pub(super) fn change(
         .run_saying(plan, &done, output)
 }
 
-/// Cancels all open orders that are not firm, optionally only for one point or interval.
+/// Cancels all open orders that are not firm, optionally only for one point or time range.
 pub(super) fn cancel_all(
     args: &CancelAllArgs,
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(TENANT_KEY)?;
-    let interval = args
-        .interval
-        .map(|interval| interval.interval(park.clock()))
-        .transpose()?;
     let point = args.point.map(PointId);
-    let count = || -> Result<usize, Failure> {
+    let range = match args.interval {
+        Some(range) => {
+            let first = range.start.interval(park.clock())?;
+            Some(first..first.plus(range.intervals.into()))
+        }
+        None => None,
+    };
+    let open_intervals = || -> Result<Vec<DeliveryInterval>, Failure> {
         let orders = open_orders(park, &key)?;
         let meant = orders.iter().filter(|order| {
             point.is_none_or(|point| order.point == point)
-                && interval.is_none_or(|interval| order.interval == interval)
+                && range.as_ref().is_none_or(|it| it.contains(&order.interval))
         });
-        Ok(meant.count())
+        Ok(meant.map(|it| it.interval).collect())
     };
-    let before = count()?;
-    let recorded = park.submit_plain(&key, planner::cancel_all(point, interval))?;
-    let stay = count()?;
+    let mut intervals = open_intervals()?;
+    let before = intervals.len();
+
+    // One action cancels either one interval or all of them.
+    intervals.sort_unstable();
+    intervals.dedup();
+    let first = range
+        .as_ref()
+        .map(|it| intervals.first().copied().unwrap_or(it.start));
+    let mut recorded = park.submit_plain(&key, planner::cancel_all(point, first))?;
+    for at in intervals.into_iter().skip(1).filter(|_| range.is_some()) {
+        recorded.check()?;
+        recorded = park.submit_follow_up(&key, planner::cancel_all(point, Some(at)))?;
+    }
+
+    let stay = open_intervals()?.len();
     let taken = before.saturating_sub(stay);
     recorded.print_with_message(
         &tr!("1 order cancelled" | "{n} orders cancelled" % taken),

@@ -35,26 +35,27 @@ pub(crate) struct PoolShowArgs {
 
 /// `wattle pool set`.
 #[derive(Debug, ClapArgs)]
-#[command(group = clap::ArgGroup::new("part").required(true))]
+#[command(group = clap::ArgGroup::new("change").required(true).multiple(true))]
 pub(crate) struct PoolSetArgs {
     /// Metering point [default: your only point]
     #[arg(long)]
     pub(crate) point: Option<u32>,
 
-    /// Join the surplus pool
-    #[arg(long, group = "part")]
+    /// Join the surplus pool; not needed to set the limits of a point that is in it
+    #[arg(long, group = "change", conflicts_with = "leave")]
     pub(crate) enroll: bool,
 
     /// Leave the surplus pool
-    #[arg(long, group = "part")]
+    #[arg(long, group = "change")]
     pub(crate) leave: bool,
 
     /// Minimum selling price, in CNY/kWh; a limit excludes trades, but never moves the price
-    #[arg(long, value_name = "PRICE", value_parser = amount::price, default_value = "0")]
-    pub(crate) ask_limit: Price,
+    /// [default: none]
+    #[arg(long, value_name = "PRICE", value_parser = amount::price, group = "change")]
+    pub(crate) ask_limit: Option<Price>,
 
     /// Maximum buying price with wheeling, in CNY/kWh [default: any price below the retail price]
-    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
+    #[arg(long, value_name = "PRICE", value_parser = amount::price, group = "change")]
     pub(crate) bid_limit: Option<Price>,
     #[command(flatten)]
     pub(crate) consent: Consent,

@@ -1,6 +1,7 @@
 //! `wattle pool set` and `wattle pool schedule`.
 
 use tr::tr;
+use wattle_client::api::{RegisteredPoint, Registry};
 use wattle_formats::event::Action;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
@@ -11,6 +12,7 @@ use wattle_words::shown;
 
 use super::args::{PoolScheduleArgs, PoolSetArgs};
 use crate::client::failure::Failure;
+use crate::client::market::pool_history;
 use crate::client::output::Output;
 use crate::client::park::{Park, TENANT_KEY};
 use crate::client::point::own_point;
@@ -25,6 +27,8 @@ struct Change {
     consent: Consent,
     /// What applies afterward.
     result: String,
+    /// What the tenant should know before signing.
+    note: Option<String>,
 }
 
 pub(super) fn set(
@@ -33,8 +37,21 @@ pub(super) fn set(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let point = own_point(args.point, settings)?;
-    let enrolled = args.enroll;
-    let ask_limit = args.ask_limit;
+    let park = Park::open(settings)?;
+    let registry = park.registry()?;
+    let known = registry.points.iter().find(|it| it.point.id == point);
+    if !args.enroll && !args.leave && known.is_some_and(|it| !it.enrolled) {
+        return Err(Failure::usage(
+            tr!(
+                "point {} is not in the surplus pool, so a limit would have no effect",
+                point.0
+            ),
+            tr!("add --enroll to join it"),
+        ));
+    }
+
+    let enrolled = !args.leave;
+    let ask_limit = args.ask_limit.unwrap_or(Price::ZERO);
     let bid_limit = args.bid_limit;
     let result = if enrolled {
         let mut lines = vec![tr!("Point {} now trades in the surplus pool.", point.0)];
@@ -46,6 +63,7 @@ pub(super) fn set(
     } else {
         tr!("Point {} has left the surplus pool.", point.0)
     };
+
     let action = Action::SetStandingInstruction {
         point,
         enrolled,
@@ -57,8 +75,44 @@ pub(super) fn set(
         action,
         consent: args.consent,
         result,
+        note: known
+            .filter(|_| enrolled)
+            .and_then(|it| removed_limits(it, args)),
     }
-    .sign(settings, output)
+    .sign(&park, &registry, output)
+}
+
+/// An instruction replaces both limits. Says so if one is not repeated, and how to keep it.
+fn removed_limits(old: &RegisteredPoint, args: &PoolSetArgs) -> Option<String> {
+    let old_ask = Some(old.ask_limit).filter(|it| *it > Price::ZERO);
+    let removed_ask = old_ask.filter(|_| args.ask_limit.is_none());
+    let removed_bid = old.bid_limit.filter(|_| args.bid_limit.is_none());
+    let removed = match (
+        removed_ask.map(shown::unit_price),
+        removed_bid.map(shown::unit_price),
+    ) {
+        (None, None) => return None,
+        (Some(ask), None) => tr!("This removes your selling limit of {}.", ask),
+        (None, Some(bid)) => tr!("This removes your buying limit of {}.", bid),
+        (Some(ask), Some(bid)) => tr!(
+            "This removes your selling limit of {0} and your buying limit of {1}.",
+            ask,
+            bid
+        ),
+    };
+
+    let mut command = format!("wattle pool set --point {}", old.point.id.0);
+    for (flag, limit) in [
+        ("--ask-limit", args.ask_limit.or(old_ask)),
+        ("--bid-limit", args.bid_limit.or(old.bid_limit)),
+    ] {
+        command.extend(limit.map(|it| format!(" {flag} {}", shown::price(it))));
+    }
+    Some(tr!(
+        "{0} To keep what you had set, run: {1}",
+        removed,
+        command
+    ))
 }
 
 pub(super) fn schedule(
@@ -83,21 +137,27 @@ pub(super) fn schedule(
         )
     };
     let action = Action::SetSchedule { point, entries };
+
+    let park = Park::open(settings)?;
     Change {
         point,
         action,
         consent: args.consent,
         result,
+        note: None,
     }
-    .sign(settings, output)
+    .sign(&park, &park.registry()?, output)
 }
 
 impl Change {
-    fn sign(mut self, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
-        let park = Park::open(settings)?;
-        let registry = park.registry()?;
-        let office = park.office(&registry);
-        let mut gate = Gate::new(&park, &registry, self.consent, TENANT_KEY)?;
+    fn sign(
+        mut self,
+        park: &Park<'_>,
+        registry: &Registry,
+        output: &mut Output<'_>,
+    ) -> Result<(), Failure> {
+        let office = park.office(registry);
+        let mut gate = Gate::new(park, registry, self.consent, TENANT_KEY)?;
         let Some(point) = registry.points.iter().find(|it| it.point.id == self.point) else {
             return gate.run_saying(Plan::of([self.action]), &self.result, output);
         };
@@ -128,7 +188,9 @@ impl Change {
                  schedule --clear"
             );
         }
-        let plan = Participation::new(point, &entries).change(&[self.action], &last_week, office);
+        let participation = Participation::new(point, &entries).with_pool(pool_history(park)?);
+        let mut plan = participation.change(&[self.action], &last_week, office);
+        plan.notes.extend(self.note);
         if !plan.preview.is_empty() {
             gate = gate.with_question(tr!("Sign this change?"));
         }

@@ -60,6 +60,7 @@ pub(super) fn run(
         return online::run(args, settings, output);
     };
     let export = Export::open(&source)?;
+    output.show_times(export.offset());
     let interval = args.interval.interval(export.offset())?;
     let point = own_point(args.point, settings)?;
     let resume = source.resume.as_deref();

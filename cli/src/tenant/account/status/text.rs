@@ -221,11 +221,13 @@ fn market(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Vec<Stri
         park.interval_text(next),
         closes
     )];
-    lines.extend(
-        overview
-            .expected_pool_price
-            .map(|it| tr!("Pool price   {} expected", shown::unit_price(it))),
-    );
+    if let Some((price, source)) = overview
+        .expected_pool_price
+        .zip(overview.expected_pool_price_source)
+    {
+        let price = shown::unit_price(price);
+        lines.push(tr!("Pool price   {0} expected ({1})", price, source.text()));
+    }
     if price::spot_at(registry, next).is_some() {
         lines.push(tr!(
             "Note         Grid prices are estimates until the spot price is published \

@@ -45,6 +45,7 @@ pub(super) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
+    output.show_times(park.offset());
     let interval = args.interval.interval(park.clock())?;
     let (client, participant) = park.private_of(&WhoArgs { participant: None })?;
     let point = own_point(args.point, settings)?;
