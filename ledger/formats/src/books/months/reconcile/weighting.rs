@@ -190,14 +190,13 @@ impl Weighting<'_> {
                 each.fold(0, i128::saturating_add)
             })
         };
-        let dear = |it: Estimate| it.value.saturating_add(it.margin_to_clear());
         let cheap = |it: Estimate| (it.value - it.margin_to_fail()).max(it.value / 2);
 
         let (covered, fees) = self.fees;
         let fee = saturating_mul_div(account.grid.fees.max(0), covered, fees);
         let with_fee = costs(cheap, self.charges - covered).map(|it| it.saturating_add(fee));
         let highest = costs(cheap, self.charges).chain(with_fee).max();
-        let lowest = costs(dear, self.charges).min();
+        let lowest = costs(|it| it.value, self.charges).min();
         let [highest, lowest] = [highest, lowest].map(|it| it.map_or(energy, |it| it / average));
         WeightedEnergy { highest, lowest }
     }
