@@ -9,7 +9,7 @@ use wattle_checks::billing::{describe, remedy, stage};
 use wattle_checks::node::Problem;
 use wattle_client::api::{Draft, DraftMonth, Extent, Flag, FlagKind, MonthState, Position};
 use wattle_formats::bill::Bill;
-use wattle_formats::books::{CheckCode, OverchargeObstacle, Reconciliation};
+use wattle_formats::books::{CheckCode, Reconciliation};
 use wattle_formats::registration::{Participant, ParticipantId};
 use wattle_market::interval::Timestamp;
 use wattle_words::document::{Block, Document, Report};
@@ -153,14 +153,15 @@ impl<'a> DraftReport<'a> {
                 document.push(Block::Fields(problems));
             }
             let excess = PeriodExcess::of(std::slice::from_ref(month));
+            // Before the utility's bill is recorded, nobody expects an answer.
             let mut obstacles = month.overcharge.iter().flat_map(|it| &it.obstacles);
-            let needs_line = obstacles.any(|it| *it == OverchargeObstacle::DemandLine);
-            if let Some(excess) = excess.filter(|it| needs_line || !it.tenants.is_empty()) {
+            let is_unclear = month.utility_bill.is_some() && obstacles.next().is_some();
+            if let Some(excess) = excess.filter(|it| is_unclear || !it.tenants.is_empty()) {
                 document.text(excess.sentence());
                 if !excess.tenants.is_empty() {
                     document.table(excess.table(&|id| self.name(id)));
                 }
-                document.notes(excess.doubts().into_iter().filter(|_| needs_line));
+                document.notes(excess.doubts().into_iter().filter(|_| is_unclear));
             }
         }
         self.checks(&mut document, false);

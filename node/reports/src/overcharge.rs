@@ -371,8 +371,9 @@ pub fn excess_text(tenant: &TenantExcess, excess: Money) -> String {
 pub fn remedy(is_draft: bool) -> String {
     if is_draft {
         tr!(
-            "Lower the price or fee in the tenant's lease before you approve. A reason does not \
-             reduce the excess, and the ledger's resale cap limits only the park's total."
+            "Lower the price or fee in the billing sheet, the tenant's lease or the tariff, after \
+             withdrawing any approval. A reason does not reduce the excess, and the ledger's \
+             resale cap limits only the park's total."
         )
     } else {
         tr!(
@@ -380,6 +381,14 @@ pub fn remedy(is_draft: bool) -> String {
              the park's total."
         )
     }
+}
+
+/// Says what a draft without an excess has not counted yet.
+pub fn draft_caveat(month: &Reconciliation) -> Option<String> {
+    let is_cleared = month.overcharge.as_ref()?.answer == OverchargeAnswer::NoneFound;
+    (is_cleared && month.is_draft && month.shared_energy.is_none()).then(|| {
+        tr!("If tenants share losses or common areas, the approval adds them and checks again.")
+    })
 }
 
 /// The commands that refund a closed month's excesses.

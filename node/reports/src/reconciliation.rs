@@ -81,13 +81,12 @@ impl<'a> ReconciliationReport<'a> {
             if !period.tenants.is_empty() {
                 document.text(overcharge::remedy(self.month.is_draft));
             }
+            document.notes(overcharge::draft_caveat(self.month));
             let commands = if self.month.is_draft {
-                Vec::from_iter(
-                    period
-                        .tenants
-                        .first()
-                        .map(|_| "wattle registrar import FILE --replace".to_owned()),
-                )
+                let by_sheet = "wattle billing sheet FILE --replace REASON";
+                let by_list = "wattle registrar import FILE --replace";
+                let both = [by_sheet, by_list].map(str::to_owned).into_iter();
+                both.filter(|_| !period.tenants.is_empty()).collect()
             } else {
                 overcharge::refund_commands(self.month.month, own)
             };

@@ -77,6 +77,7 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         @if let Some(period) = &period { p.soft data-overcharge {
             (period.sentence())
             @for text in period.doubts().into_iter().chain(period.statement()) { " " (text) }
+            @if let Some(text) = overcharge::draft_caveat(month) { " " (text) }
         } }
         @if needs_line { p.no-print {
             a href={ "/office/utility-bill?month=" (month.month) } {
