@@ -3,8 +3,8 @@
 //! `park` reads the file and `prices` the tariff, unless `recorded` finds both in an export.
 //! `accounts` settles each interval with the ledger's own settlement, once as measured and once
 //! with the `investment`. `results` compares those accounts, and `appraisal` and `pathway` judge
-//! new equipment over whole years. For a goal, `sizing` chooses that equipment and `plan` appraises
-//! it. `report` lays the results out.
+//! new equipment over whole years. For a goal, `sizing` chooses that equipment, and `plan` compares
+//! its quotes. `report` lays the results out.
 
 mod accounts;
 mod appraisal;
@@ -151,14 +151,8 @@ fn calculate(
     let own = dispatches.split_off(compared).pop();
     let pathway = Pathway::new(args, proposal.as_ref(), &sizes, dispatches, &base);
 
-    let invested = match proposal.map(|it| it.build(own, &args.investment, year)) {
-        Some((investment, equipment)) => Some(InvestmentScenario {
-            accounts: Accounts::settle(year, Some(&equipment), prices, &progress)?,
-            investment,
-            equipment,
-        }),
-        None => None,
-    };
+    let settle = |it| InvestmentScenario::settle(it, own, &args.investment, &base, &progress);
+    let invested = proposal.map(settle).transpose()?;
 
     let mut study = Study::new(args, &measured, &base, invested.as_ref(), pathway);
     if let Some(goal_bp) = args.investment.goal {
@@ -178,7 +172,9 @@ fn progress(args: &StudyArgs, park: &park::Park, modeled: Option<&park::Park>) -
         (_, Some(_)) => 2,
         _ => 0,
     };
-    let settled = usize::from(modeled.is_some()) + usize::from(investment.cost.is_some());
+    let quotes =
+        usize::from(investment.cost.is_some()) + 2 * usize::from(investment.goal.is_some());
+    let settled = usize::from(modeled.is_some()) + quotes;
 
     let is_long = plans > 0 || year.len() * park.points.len() > QUIET_READINGS_MAX;
     let total = park.len() + year.len() * (settled + plans * PLANNING_WEIGHT);

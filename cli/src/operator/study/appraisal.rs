@@ -7,13 +7,17 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
 
 use super::accounts::{Accounts, MIN_VISIBLE_AMOUNT};
+use super::args::InvestmentArgs;
+use super::battery::Dispatch;
 use super::connection::Peaks;
 use super::finance::Return;
-use super::investment::{Equipment, Investment};
+use super::investment::{Equipment, Investment, Proposal};
 use super::park::LANDLORD;
 use super::pathway::Baseline;
 use super::point::DAY;
-use super::utility::UtilityMonth;
+use super::utility::{self, Exchange, UtilityMonth};
+use crate::client::failure::Failure;
+use crate::client::progress::Progress;
 
 /// The baseline's year with the new equipment.
 pub(super) struct InvestmentScenario {
@@ -23,7 +27,7 @@ pub(super) struct InvestmentScenario {
 }
 
 /// What an investment yields per year, against Wattle alone.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Clone, Serialize)]
 pub(super) struct Appraisal {
     #[serde(flatten)]
     pub(super) investment: Investment,
@@ -38,6 +42,10 @@ pub(super) struct Appraisal {
     pub(super) annual_co2_avoided_kg: i128,
     /// The part of the gain that is a lower demand charge.
     pub(super) annual_demand_gain: i128,
+    /// The part of the gain that is the revenue of exports beyond today's, interval by interval.
+    pub(super) annual_new_export_revenue: i128,
+    /// The part of the gain that would vanish if each day had only its mean price.
+    pub(super) annual_spread_gain: i128,
     /// The new plant's output, and the rise in the park's exports.
     pub(super) annual_generation: i128,
     pub(super) annual_export: i128,
@@ -128,6 +136,8 @@ impl Appraisal {
             annual_demand_gain: fall(&|it| {
                 it.utility.iter().map(|month| month.demand_charge).sum()
             }),
+            annual_new_export_revenue: base.park.per_year(new_export_revenue(with, base)),
+            annual_spread_gain: base.park.per_year(spread_gain(with, base)),
             annual_generation: -fall(&|it| it.energy().generated.into()),
             annual_export: -fall(&|it| {
                 it.utility
@@ -149,6 +159,37 @@ impl Appraisal {
             investment: investment.clone(),
         }
     }
+}
+
+fn new_export_revenue(with: &Accounts, base: &Baseline<'_>) -> i128 {
+    let both = with.exchanges.iter().zip(&base.accounts.exchanges);
+    let within_todays = Vec::from_iter(both.map(|(new, today)| Exchange {
+        import: new.import.max(today.import.min(0)),
+        ..*new
+    }));
+    let months = utility::months(&within_todays, base.park, base.prices);
+    with.export_revenue() - months.iter().map(|it| it.export_revenue).sum::<i128>()
+}
+
+/// The equipment runs as before, so a battery would lose a little less than this.
+fn spread_gain(with: &Accounts, base: &Baseline<'_>) -> i128 {
+    let both = base.accounts.exchanges.iter().zip(&with.exchanges);
+    let avoided = both.map(|(today, new)| i128::from(today.import.max(0) - new.import.max(0)));
+    let prices = base
+        .park
+        .intervals()
+        .map(|at| i128::from(base.prices.retail(at).0));
+
+    let of_day = |day: &[(i128, i128)]| {
+        let mean = day.iter().map(|it| it.1).sum::<i128>() / day.len() as i128;
+        day.iter()
+            .map(|(energy, price)| energy * (price - mean))
+            .sum::<i128>()
+    };
+    Vec::from_iter(avoided.zip(prices))
+        .chunks(DAY)
+        .map(of_day)
+        .sum()
 }
 
 impl Division {
@@ -179,6 +220,22 @@ impl Division {
 }
 
 impl InvestmentScenario {
+    /// Settles the year with a proposal, whose battery does what `dispatch` says.
+    pub(super) fn settle(
+        proposal: Proposal,
+        dispatch: Option<Dispatch>,
+        args: &InvestmentArgs,
+        base: &Baseline<'_>,
+        progress: &Progress,
+    ) -> Result<InvestmentScenario, Failure> {
+        let (investment, equipment) = proposal.build(dispatch, args, base.park);
+        Ok(InvestmentScenario {
+            accounts: Accounts::settle(base.park, Some(&equipment), base.prices, progress)?,
+            investment,
+            equipment,
+        })
+    }
+
     /// Sums the intervals into slots, and divides each sum.
     fn supply(
         &self,

@@ -11,12 +11,11 @@ use wattle_defaults::hours::Hours;
 use wattle_defaults::park;
 use wattle_defaults::province::Province;
 use wattle_formats::metering::LoadProfile;
-use wattle_market::calendar::Calendar;
-use wattle_market::tariff::CalendarTariff;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_office::values::profile;
 use wattle_words::amount;
 
+use super::prices::NamedTariff;
 use crate::client::values;
 
 /// `wattle study`.
@@ -97,7 +96,7 @@ pub(crate) struct StudyArgs {
     pub(crate) yes: bool,
     /// An export's tariff and holidays, unless an option gives another tariff.
     #[arg(skip)]
-    pub(super) recorded_tariff: Option<(CalendarTariff, Vec<Calendar>)>,
+    pub(super) recorded_tariff: Option<NamedTariff>,
 }
 
 /// More solar, a battery or both, at one metering point.

@@ -9,7 +9,6 @@ use wattle_agent::backtest::BacktestError;
 use wattle_agent::limits::HORIZON;
 use wattle_agent::prelude::{self as agent, Backtest, Rate, Series, Strategy, WattHours};
 use wattle_agent::site::{Site, SiteOptions, UsableRange};
-use wattle_market::days::Days;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
 
@@ -45,6 +44,8 @@ pub(super) struct Simulation {
     period: Range<DeliveryInterval>,
     /// Each interval's load and generation.
     energy: Vec<[i64; 2]>,
+    /// What an export earns in each interval of the period, unless that is the feed-in price.
+    export_prices: Option<Vec<Price>>,
 }
 
 /// What a battery does.
@@ -110,6 +111,7 @@ impl Battery {
             site,
             period: park.period.clone(),
             energy: energy.collect(),
+            export_prices: None,
         })
     }
 }
@@ -120,11 +122,6 @@ pub(super) fn dispatch_all(
     prices: &Prices,
     progress: &Progress,
 ) -> Result<Vec<Dispatch>, Failure> {
-    let Some(any) = all.first() else {
-        return Ok(Vec::new());
-    };
-    let rates = &rates(&any.period, prices, prices.terms.feed_in)?;
-    let days = &prices.days;
     let original = |index: usize| all.iter().position(|it| *it == all[index]).unwrap_or(index);
 
     let done: Vec<_> = std::thread::scope(|scope| {
@@ -135,9 +132,7 @@ pub(super) fn dispatch_all(
                     .count();
             let one = &all[index];
             (steps > 0).then(|| {
-                scope.spawn(move || {
-                    one.run(Strategy::Agent, rates, days, || progress.advance(steps))
-                })
+                scope.spawn(move || one.run(Strategy::Agent, prices, || progress.advance(steps)))
             })
         };
         let threads = Vec::from_iter((0..all.len()).map(start));
@@ -153,29 +148,50 @@ pub(super) fn dispatch_all(
         .collect()
 }
 
-/// The prices from the lead days to the end of the last plan, with this price for exports.
-pub(super) fn rates(
-    period: &Range<DeliveryInterval>,
-    prices: &Prices,
-    sell: Price,
-) -> Result<agent::Prices, Failure> {
-    let before = period.start.minus(LEAD_DAYS * DeliveryInterval::PER_DAY);
-    let rate = |at| {
-        let buy = prices.retail(at);
-        Some(Rate { buy, sell })
-    };
-    agent::Prices::by(before, period.end.plus(HORIZON as u64), rate).map_err(failure)
-}
-
 impl Simulation {
+    /// Pays only for the exports that today's net imports already have. The agent knows one price
+    /// for each interval, so that is the mean cost of as much surplus as the battery can take.
+    pub(super) fn with_new_exports_unpaid(mut self, today: &[f64], feed_in: Price) -> Simulation {
+        let power = f64::from(self.site.battery.power_watts) / 4.0;
+        let price = |(&[load, sun], today): (&[i64; 2], &f64)| {
+            let surplus = (sun - load) as f64;
+            let taken = surplus.min(power).max(1.0);
+            let new = (surplus + today.min(0.0)).max(0.0);
+            let paid_share = if *today < 0.0 { 1.0 - new / taken } else { 0.0 };
+            Price((feed_in.0 as f64 * paid_share.max(0.0)) as i64)
+        };
+
+        let measured = self.energy[LEAD_DAYS as usize * DAY..].iter();
+        self.export_prices = Some(measured.zip(today).map(price).collect());
+        self
+    }
+
+    /// The prices from the lead days to the end of the last plan.
+    fn rates(&self, prices: &Prices) -> agent::Prices {
+        let Range { start, end } = self.period;
+        let rate = |at: DeliveryInterval| {
+            let place = at.0.wrapping_sub(start.0) as usize;
+            let sell = match &self.export_prices {
+                Some(own) => own.get(place).copied().unwrap_or_default(),
+                None => prices.terms.feed_in,
+            };
+            let buy = prices.retail(at);
+            Some(Rate { buy, sell })
+        };
+        let before = start.minus(LEAD_DAYS * DeliveryInterval::PER_DAY);
+        agent::Prices::by(before, end.plus(HORIZON as u64), rate)
+            .expect("a study covers at most three years")
+    }
+
     /// Calls `tick` after each interval of the period.
     pub(super) fn run(
         &self,
         strategy: Strategy,
-        rates: &agent::Prices,
-        days: &Days,
+        prices: &Prices,
         tick: impl Fn(),
     ) -> Result<Dispatch, BacktestError> {
+        let rates = &self.rates(prices);
+        let days = &prices.days;
         let start = self.period.start;
         let before = start.minus(LEAD_DAYS * DeliveryInterval::PER_DAY);
         let [load, sun] = [0, 1].map(|side| {

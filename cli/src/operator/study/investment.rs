@@ -95,9 +95,13 @@ impl Proposal {
         let Some(cost) = args.cost else {
             return Ok(None);
         };
-        let today = site(args.at.as_deref(), measured)?;
-        let connection = Connection::of(&today, args.connection, measured, prices);
-        let mut point = site(args.at.as_deref(), park)?;
+        // A plan's equipment gets a point of its own.
+        let site = |park| match args.goal {
+            Some(_) => Ok(Point::default()),
+            None => site(args.at.as_deref(), park),
+        };
+        let connection = Connection::of(&site(measured)?, args.connection, measured, prices);
+        let mut point = site(park)?;
         point.added = vec![Reading::default(); park.len()];
         let solar = args.solar.map(|power_w| {
             let plant = solar::new_plant(local.yield_kwh_per_kw, park, prices);

@@ -262,7 +262,7 @@ impl Baseline<'_> {
     }
 
     /// The year with a new plant's `outputs` and a battery's `flows` in each interval.
-    pub(super) fn scenario(
+    fn scenario(
         &self,
         new_solar_w: u32,
         outputs: &[i64],

@@ -1,18 +1,22 @@
 //! The recommended plan for a goal: new solar, a battery if it pays, and green power for the rest.
 //!
-//! The landlord builds at the main meter, so a step's gain is the fall in the utility's bill. Money
-//! is in nano-yuan and energy in Wh, both per year.
+//! The landlord builds at the main meter, so a step's gain is the fall in the utility's bill from one
+//! quote to the next, without any revenue of new exports. Money is in nano-yuan and energy in Wh,
+//! both per year.
 
 use serde::Serialize;
+use wattle_formats::books::narrow;
 use wattle_formats::metering::LoadProfile;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_office::values::profile;
 use wattle_reports::zero_carbon::ZeroCarbonGap;
 
+use super::appraisal::{Appraisal, InvestmentScenario};
 use super::args::StudyArgs;
 use super::battery::{Battery, dispatch_all};
 use super::finance::Terms;
-use super::pathway::{Baseline, Scenario, per_tonne, with_plant};
+use super::investment::{Backup, Proposal};
+use super::pathway::{Baseline, per_tonne};
 use super::point::DAY;
 use super::results::BATTERY_DAYS_MIN;
 use super::sizing::{Size, Sizer};
@@ -43,12 +47,19 @@ pub(super) struct Plan {
     pub(super) stages: Vec<ZeroCarbonGap>,
     /// The annual saving against buying green power alone, after the cost of the equipment.
     pub(super) saving: i128,
-    /// What the plan's new exports earn. The gains include it, and the sizes do not rely on it.
+    /// What the plan's new exports would earn at the feed-in price. No other figure includes it.
     pub(super) export_revenue: i128,
     /// In CNY per kW and per kWh.
     pub(super) solar_price: u32,
     pub(super) battery_price: u32,
     pub(super) green_premium: Price,
+    /// How long the battery supplies a critical load.
+    pub(super) backup: Option<Backup>,
+    /// The part of the gain that average-price leases would pass on, if the plan has a battery.
+    pub(super) passed_on_at_average_price: Option<i128>,
+    /// The quote for all of its equipment.
+    #[serde(skip)]
+    pub(super) quote: Option<Appraisal>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -75,6 +86,10 @@ pub(super) struct PlanStep {
     pub(super) annual_gain: i128,
     /// Null if there is no investment, or if it is not paid back within its life.
     pub(super) payback_months: Option<i128>,
+    /// The part of the gain that depends on the daily spread of prices.
+    pub(super) spread_gain: i128,
+    /// The payback at two thirds of that spread.
+    pub(super) narrow_spread_payback_months: Option<i128>,
     /// Green power lowers only the market-based CO₂. A battery's losses can make this negative.
     pub(super) avoided_kg: i128,
     /// The annual cost after the gains. It is negative if the step pays.
@@ -83,11 +98,12 @@ pub(super) struct PlanStep {
     pub(super) cost_per_tonne: Option<i128>,
 }
 
-/// Appraises sizes at the park's real prices.
-struct Appraiser<'a> {
+/// Gets quotes for the sizes that the sizer chooses.
+struct Planner<'a> {
     sizer: Sizer<'a>,
     args: &'a StudyArgs,
     base: &'a Baseline<'a>,
+    progress: &'a Progress,
     goal_bp: u32,
     used: i128,
 }
@@ -101,18 +117,19 @@ impl Plan {
     ) -> Result<Plan, Failure> {
         let used = base.consumption();
         let allowed = used * i128::from(10_000 - goal_bp) / 10_000;
-        let appraiser = Appraiser {
+        let planner = Planner {
             sizer: Sizer::new(allowed, args, base),
             args,
             base,
+            progress,
             goal_bp,
             used,
         };
-        let sizer = &appraiser.sizer;
-        let mut alone = appraiser.plan(sizer.beside(0.0), None);
+        let size = planner.sizer.beside(0.0);
+        let mut alone = planner.plan(size, planner.quote(size)?, None);
 
         if !base.park.has_curve {
-            alone.solar_range_w = Some(appraiser.solar_range(alone.solar_w));
+            alone.solar_range_w = Some(planner.solar_range(alone.solar_w));
             alone.no_battery = Some(NoBattery::NoCurve);
             return Ok(alone);
         }
@@ -121,8 +138,8 @@ impl Plan {
             return Ok(alone);
         }
 
-        let with_foresight = sizer.with_battery(progress)?;
-        let plan = appraiser.with_agent(with_foresight, &alone, progress)?;
+        let with_foresight = planner.sizer.with_battery(progress)?;
+        let plan = planner.with_agent(with_foresight, &alone)?;
         Ok(Plan {
             with_foresight,
             ..plan.unwrap_or(alone)
@@ -130,26 +147,20 @@ impl Plan {
     }
 }
 
-impl Appraiser<'_> {
+impl Planner<'_> {
     /// The plan with a battery, if the agent makes that pay. It earns less than foresight would, so
     /// a battery that fails is tried again at half the size.
-    fn with_agent(
-        &self,
-        best: Size,
-        alone: &Plan,
-        progress: &Progress,
-    ) -> Result<Option<Plan>, Failure> {
-        let sizer = &self.sizer;
-        let Baseline { park, prices, .. } = *self.base;
-        let sizes = [best, sizer.beside(best.battery.0 as f64 / 2.0)];
-
+    fn with_agent(&self, best: Size, alone: &Plan) -> Result<Option<Plan>, Failure> {
+        let sizes = [best, self.sizer.beside(best.battery.0 as f64 / 2.0)];
         for size in sizes.into_iter().filter(|it| it.battery > WattHours::ZERO) {
-            let served = with_plant(&sizer.readings, sizer.plant.of(size.solar_w));
-            let battery = sizer.battery(size.battery);
-            let simulation = battery.behind(&sizer.connection, &served, park, prices)?;
-            let dispatches = dispatch_all(&[simulation], prices, progress)?;
+            let solar = if size.solar_w == alone.solar_w {
+                alone.quote.clone()
+            } else {
+                let battery = WattHours::ZERO;
+                self.quote(Size { battery, ..size })?
+            };
 
-            let plan = self.plan(size, Some(&dispatches[0].flows));
+            let plan = self.plan(size, solar, self.quote(size)?);
             let pays = |it: &PlanStep| it.kind == Measure::Battery && it.net_annual_cost < 0;
             if plan.steps.iter().any(pays) && plan.saving > alone.saving {
                 return Ok(Some(plan));
@@ -158,36 +169,47 @@ impl Appraiser<'_> {
         Ok(None)
     }
 
-    /// `flows` are those of its battery, if it has one.
-    fn plan(&self, size: Size, flows: Option<&[i64]>) -> Plan {
+    /// What `--solar`, `--battery` and `--cost` would show. `None` without any equipment.
+    fn quote(&self, size: Size) -> Result<Option<Appraisal>, Failure> {
+        let mut args = self.args.investment.clone();
+        let battery = (size.battery.0 > 0).then(|| self.sizer.battery(size.battery));
+        let cost = i128::from(size.solar_w) * i128::from(args.solar_price)
+            + i128::from(size.battery.0) * i128::from(args.battery_price);
+        args.solar = Some(size.solar_w).filter(|it| *it > 0);
+        args.battery = battery.map(|it| it.capacity);
+        args.power = battery.map(|it| it.power_w);
+        args.cost = (cost > 0).then(|| Money(narrow(cost * i128::from(Money::YUAN.0) / 1_000)));
+
+        let base = self.base;
+        let Baseline { park, prices, .. } = *base;
+        let Some(proposal) = Proposal::of(&args, base.local, base.measured, park, prices)? else {
+            return Ok(None);
+        };
+        let simulation = proposal.simulation(park, prices)?;
+        let simulation =
+            simulation.map(|it| it.with_new_exports_unpaid(&self.sizer.nets, prices.terms.feed_in));
+        let dispatch = dispatch_all(simulation.as_slice(), prices, self.progress)?.pop();
+
+        let scenario = InvestmentScenario::settle(proposal, dispatch, &args, base, self.progress)?;
+        Ok(Some(Appraisal::new(&scenario, base)))
+    }
+
+    /// The plan from the quote for its `solar` plant, and from that for the `whole` with a battery.
+    fn plan(&self, size: Size, solar: Option<Appraisal>, whole: Option<Appraisal>) -> Plan {
         let investment = &self.args.investment;
-        let year = |watts, flows| {
-            let outputs = Vec::from_iter(self.sizer.plant.of(watts));
-            self.base
-                .scenario(watts, &outputs, flows, &self.sizer.connection)
-        };
-        let cost =
-            |amount: i128, yuan: u32| amount * i128::from(yuan) * i128::from(Money::YUAN.0) / 1_000;
-
-        let mut years = vec![year(0, None)];
+        let mut imports = vec![self.base.park.per_year(self.base.accounts.imported())];
         let mut steps = Vec::new();
-        let mut build = |kind, cost, after: Scenario| {
-            steps.push(self.built(kind, cost, &years[years.len() - 1], &after));
-            years.push(after);
-        };
-        if size.solar_w > 0 {
-            let cost = cost(size.solar_w.into(), investment.solar_price);
-            build(Measure::Solar, cost, year(size.solar_w, None));
-        }
-        if flows.is_some() {
-            let cost = cost(size.battery.0.into(), investment.battery_price);
-            build(Measure::Battery, cost, year(size.solar_w, flows));
+        let mut before = None;
+        for (kind, quote) in [(Measure::Solar, &solar), (Measure::Battery, &whole)] {
+            let Some(quote) = quote else { continue };
+            steps.push(self.step(kind, before.replace(quote), quote));
+            let imported: i64 = quote.utility.iter().map(|it| it.imported).sum();
+            imports.push(self.base.park.per_year(imported));
         }
 
-        let today = &years[0];
-        let last = &years[years.len() - 1];
+        let last = imports[imports.len() - 1];
         let green_power = self.missing(last);
-        let mut stages = Vec::from_iter(years.iter().filter_map(|it| self.gap(it, 0)));
+        let mut stages = Vec::from_iter(imports.iter().filter_map(|it| self.gap(*it, 0)));
         if green_power > 0 {
             steps.push(self.bought(green_power));
             stages.extend(self.gap(last, green_power));
@@ -199,43 +221,54 @@ impl Appraiser<'_> {
             roof_w: investment.roof,
             solar_w: size.solar_w,
             solar_range_w: None,
-            battery: flows.map(|_| self.sizer.battery(size.battery)),
-            no_battery: flows.is_none().then_some(NoBattery::DoesNotPay),
+            battery: whole.as_ref().and_then(|it| it.investment.battery),
+            no_battery: whole.is_none().then_some(NoBattery::DoesNotPay),
             with_foresight: size,
             green_power,
             steps,
             stages,
-            saving: self.bought(self.missing(today)).net_annual_cost - net_annual_cost,
-            export_revenue: last.export_revenue - today.export_revenue,
+            saving: self.bought(self.missing(imports[0])).net_annual_cost - net_annual_cost,
+            export_revenue: before.map_or(0, |it| it.annual_new_export_revenue),
             solar_price: investment.solar_price,
             battery_price: investment.battery_price,
             green_premium: self.args.green_premium,
+            backup: before.and_then(|it| it.investment.backup),
+            passed_on_at_average_price: before
+                .and_then(|it| Some(it.division?.passed_on_at_average_price)),
+            quote: whole.or(solar),
         }
     }
 
     /// A battery's losses count as import, so they need green power too.
-    fn gap(&self, year: &Scenario, bought: i128) -> Option<ZeroCarbonGap> {
-        let used = self.used.max(year.imported);
-        ZeroCarbonGap::new(used, used - year.imported, [bought, 0])
+    fn gap(&self, imported: i128, bought: i128) -> Option<ZeroCarbonGap> {
+        let used = self.used.max(imported);
+        ZeroCarbonGap::new(used, used - imported, [bought, 0])
     }
 
-    fn missing(&self, year: &Scenario) -> i128 {
-        let gap = self.gap(year, 0);
+    fn missing(&self, imported: i128) -> i128 {
+        let gap = self.gap(imported, 0);
         gap.map_or(0, |it| it.missing_for(self.goal_bp.into()))
     }
 
-    fn built(&self, kind: Measure, cost: i128, before: &Scenario, after: &Scenario) -> PlanStep {
-        let battery_share = if kind == Measure::Battery { 1.0 } else { 0.0 };
-        let terms = Terms::new(&self.args.investment, battery_share);
-        let result = terms.evaluate(cost, before.bill - after.bill);
-        let net_annual_cost = terms.net_annual_cost(result) as i128;
-        let avoided_kg = before.co2_kg - after.co2_kg;
+    /// What a quote adds to the one `before` it.
+    fn step(&self, kind: Measure, before: Option<&Appraisal>, quote: &Appraisal) -> PlanStep {
+        let added = |of: fn(&Appraisal) -> i128| of(quote) - before.map_or(0, of);
+        let investment = added(|it| it.investment.cost.0.into());
+        let gain = added(|it| it.annual_gain - it.annual_new_export_revenue);
+        let spread_gain = added(|it| it.annual_spread_gain);
+        let avoided_kg = added(|it| it.annual_co2_avoided_kg);
 
+        let terms = Terms::new(&self.args.investment, f64::from(kind == Measure::Battery));
+        let [result, narrowed] =
+            [gain, gain - spread_gain / 3].map(|it| terms.evaluate(investment, it));
+        let net_annual_cost = terms.net_annual_cost(result) as i128;
         PlanStep {
             kind,
-            investment: cost,
+            investment,
             annual_gain: result.first_year_gain,
             payback_months: result.payback_months,
+            spread_gain,
+            narrow_spread_payback_months: narrowed.payback_months,
             avoided_kg,
             net_annual_cost,
             cost_per_tonne: per_tonne(net_annual_cost, avoided_kg),
@@ -251,6 +284,8 @@ impl Appraiser<'_> {
             investment: 0,
             annual_gain: -premium,
             payback_months: None,
+            spread_gain: 0,
+            narrow_spread_payback_months: None,
             avoided_kg,
             net_annual_cost: premium,
             cost_per_tonne: per_tonne(premium, avoided_kg),

@@ -65,7 +65,13 @@ pub(super) struct DemandChoice {
 impl Prices {
     pub(super) fn of(args: &StudyArgs, local: &Locality) -> Result<Prices, Failure> {
         let hours = args.hours()?;
-        let (tariff, rates, calendars, [demand, capacity]) = tariff(args, hours.as_ref())?;
+        let NamedTariff {
+            name: tariff,
+            rates,
+            calendars,
+            demand,
+            capacity,
+        } = tariff(args, hours.as_ref())?;
         let named = args
             .days
             .as_deref()
@@ -185,29 +191,39 @@ impl Prices {
     }
 }
 
-/// A tariff's name, energy prices, holidays, and demand and capacity prices.
-type Tariff = (String, CalendarTariff, Vec<Calendar>, [Option<Price>; 2]);
+/// A tariff with its holidays, and with its prices per kW and per kVA if it has any.
+#[derive(Debug, Clone)]
+pub(super) struct NamedTariff {
+    pub(super) name: String,
+    pub(super) rates: CalendarTariff,
+    pub(super) calendars: Vec<Calendar>,
+    pub(super) demand: Option<Price>,
+    pub(super) capacity: Option<Price>,
+}
 
-fn tariff(args: &StudyArgs, hours: Option<&Hours>) -> Result<Tariff, Failure> {
-    if let Some((rates, calendars)) = args.recorded_tariff.clone() {
-        return Ok((tr!("the park's own"), rates, calendars, [None; 2]));
+fn tariff(args: &StudyArgs, hours: Option<&Hours>) -> Result<NamedTariff, Failure> {
+    let typed = |name, rates| NamedTariff {
+        name,
+        rates,
+        calendars: published::calendars(),
+        demand: None,
+        capacity: None,
+    };
+
+    if let Some(recorded) = args.recorded_tariff.clone() {
+        return Ok(recorded);
     }
     if let Some(prices) = &args.typed.price {
         let hours = hours.ok_or_else(|| refused(tr!("the hours are missing")))?;
         let rates = hours.yearly_tariff(prices).map_err(refused)?;
-        return Ok((
-            tr!("typed prices"),
-            rates,
-            published::calendars(),
-            [None; 2],
-        ));
+        return Ok(typed(tr!("typed prices"), rates));
     }
     if let Some((province, rates)) = hours
         .and(args.province)
         .and_then(|it| Some((it, it.assumed_tariff()?)))
     {
         let name = tr!("the hours of {}, at assumed prices", province.name);
-        return Ok((name, rates, published::calendars(), [None; 2]));
+        return Ok(typed(name, rates));
     }
     if let Some(price) = args.uniform {
         let day = vec![PriceRange {
@@ -218,17 +234,12 @@ fn tariff(args: &StudyArgs, hours: Option<&Hours>) -> Result<Tariff, Failure> {
             months: [[0; 12]; 4],
             days: vec![day],
         };
-        return Ok((
-            shown::price(price),
-            rates,
-            published::calendars(),
-            [None; 2],
-        ));
+        return Ok(typed(shown::price(price), rates));
     }
     if let Some(path) = &args.days {
         let name = path.file_name().unwrap_or_default().display().to_string();
         let rates = tariff_file::read_days(path)?;
-        return Ok((name, rates, published::calendars(), [None; 2]));
+        return Ok(typed(name, rates));
     }
     let table = match &args.published {
         Some(name) => published::tariff(name, args.tables.as_deref())?,
@@ -238,11 +249,11 @@ fn tariff(args: &StudyArgs, hours: Option<&Hours>) -> Result<Tariff, Failure> {
             .unwrap_or(park::tariff())
             .clone(),
     };
-    let calendars = table.calendars();
-    Ok((
-        table.name,
-        table.prices,
-        calendars,
-        [table.demand, table.capacity],
-    ))
+    Ok(NamedTariff {
+        calendars: table.calendars(),
+        name: table.name,
+        rates: table.prices,
+        demand: table.demand,
+        capacity: table.capacity,
+    })
 }

@@ -3,6 +3,8 @@
 //! The export is replayed, because hand readings and late ones reach the log's settlements only
 //! when their month closes. Its signatures are not checked, since the owner studies its own park.
 
+mod tariff;
+
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::PathBuf;
@@ -10,18 +12,14 @@ use std::path::PathBuf;
 use tr::tr;
 use wattle_analysis::opening::Opening;
 use wattle_checks::energy_balance::Total;
-use wattle_defaults::published::resembling;
 use wattle_formats::books::{Booking, Books};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::export::Progress;
 use wattle_formats::registration::MeterKind;
-use wattle_market::calendar::Calendar;
 use wattle_market::green::Cell;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 use wattle_market::point::PointId;
-use wattle_market::schedule::{PriceRecords as _, Rates};
-use wattle_market::tariff::{BandRange, CalendarTariff, PriceRange, Season, Tariff};
 use wattle_market::units::Price;
 use wattle_region::archive::Files;
 use wattle_state::State;
@@ -30,7 +28,8 @@ use wattle_state::ledger::{Ledger, SignatureCheck};
 use super::args::StudyArgs;
 use super::point::narrow;
 use crate::client::failure::{Exit, Failure};
-use crate::client::{published, verified};
+use crate::client::verified;
+use tariff::BilledPrices;
 
 /// The months that are kept, of which the study takes the latest 365 days.
 const MONTHS_MAX: usize = 14;
@@ -42,8 +41,7 @@ pub(super) struct Recorded {
     pub(super) months: BTreeMap<LocalMonth, RecordedMonth>,
     /// The whole days that have their readings.
     pub(super) period: Range<DeliveryInterval>,
-    /// The demand price on the latest utility bill that states one.
-    demand_price: Option<Price>,
+    prices: BilledPrices,
 }
 
 #[derive(Default)]
@@ -102,7 +100,7 @@ impl Recorded {
             ledger,
             months: BTreeMap::new(),
             period: DeliveryInterval(0)..DeliveryInterval(0),
-            demand_price: None,
+            prices: BilledPrices::default(),
         };
 
         let mut books = Books::continued(opening.ledger.state().invoiced_debts());
@@ -252,13 +250,10 @@ impl Recorded {
         let offset = self.offset();
         let state = self.ledger.state();
         for (name, month) in &mut self.months {
-            self.demand_price = books
-                .demand_line(*name)
-                .map(|it| it.price)
-                .or(self.demand_price);
-
             let closed = state.months.closed(*name).and_then(|it| it.bill.as_ref());
             let bill = closed.or(state.billing.utility_bill(*name));
+            self.prices.add(books, *name, bill.map(|it| it.amount));
+
             let range = wattle_words::moment::of_month(*name, offset);
             if let Some((bill, (first, last))) = bill.zip(range) {
                 let [import, export] = &mut month.main;
@@ -310,19 +305,21 @@ impl Recorded {
         let mut args = args.clone();
         args.feed_in.get_or_insert(terms.feed_in);
         args.wheeling.get_or_insert(terms.wheeling);
-        // A landlord who charges no demand may still pay for it, so the study asks.
+        if !args.has_prices() {
+            args.recorded_tariff = self.prices.tariff(state, now);
+        }
+        // A landlord who charges no demand may still pay for it, so without a table the study asks.
+        let published = args.recorded_tariff.as_ref().and_then(|it| it.demand);
         let charged = tenant_demand.filter(|it| it.0 > 0);
-        args.demand = args.demand.or(self.demand_price).or(charged);
+        args.demand = args
+            .demand
+            .or(self.prices.demand())
+            .or(published)
+            .or(charged);
         args.tenant_demand = args.tenant_demand.or(tenant_demand);
         args.carbon_factor
             .get_or_insert(state.registry.factor_at(now).milligrams_per_kwh);
         args.utc_offset_minutes = Some(self.offset());
-        if !args.has_prices() {
-            args.recorded_tariff = tariff(state, now).map(|rates| {
-                let calendars = calendars(state, &rates);
-                (rates, calendars)
-            });
-        }
         args
     }
 }
@@ -334,52 +331,4 @@ fn read_until(state: &State) -> Option<DeliveryInterval> {
         register.max(state.billing.latest_energy(*meter))
     });
     latest.max().map(DeliveryInterval::next)
-}
-
-/// The park's first tariff. Later ones hold the prices of leases.
-fn tariff(state: &State, at: DeliveryInterval) -> Option<CalendarTariff> {
-    let records = state.price_schedule().records;
-    let registry = &state.registry;
-    let seasonal = registry.tariffs().iter().map(|((id, _), _)| *id);
-    let by_calendar = registry
-        .calendars()
-        .tariffs()
-        .iter()
-        .map(|((id, _), _)| *id);
-
-    match records.rates(seasonal.chain(by_calendar).min()?, at)? {
-        Rates::Calendar(rates, _) => Some(rates.clone()),
-        Rates::Seasonal(rates) => Some(for_all_days(rates)),
-        Rates::Fixed(_) => None,
-    }
-}
-
-fn for_all_days(tariff: &Tariff) -> CalendarTariff {
-    let day = |season: &Season| {
-        let range = |range: &BandRange| {
-            let priced = season.prices.iter().find(|it| it.band == range.band)?;
-            Some(PriceRange {
-                until_quarter: range.until_quarter,
-                price: priced.price,
-            })
-        };
-        season.ranges.iter().filter_map(range).collect()
-    };
-    CalendarTariff {
-        months: [tariff.months; 4],
-        days: tariff.seasons.iter().map(day).collect(),
-    }
-}
-
-/// The park's holidays, and for other years the published ones of its tariff's province.
-fn calendars(state: &State, rates: &CalendarTariff) -> Vec<Calendar> {
-    let published = resembling(rates).map_or_else(published::calendars, |it| it.calendars());
-    let own = state
-        .registry
-        .calendars()
-        .years()
-        .iter()
-        .map(|(_, it)| it.clone());
-    let by_year = BTreeMap::from_iter(published.into_iter().chain(own).map(|it| (it.year, it)));
-    by_year.into_values().collect()
 }

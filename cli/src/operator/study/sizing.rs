@@ -1,12 +1,12 @@
 //! Chooses the sizes of new solar and of a battery that reach a goal at the lowest annual cost.
 //!
-//! Exports count as unpaid, because at a feed-in price every size of plant would pay. The search
-//! runs the battery with foresight, so the caller must test the result with the agent.
+//! New exports count as unpaid, because at a feed-in price every size of plant would pay. The
+//! search runs the battery with foresight, so the caller must test the result with the agent.
 
 use serde::Serialize;
-use wattle_agent::prelude::{self as agent, Strategy};
+use wattle_agent::prelude::Strategy;
 use wattle_agent::site::UsableRange;
-use wattle_market::units::{Money, Price, WattHours};
+use wattle_market::units::{Money, WattHours};
 
 use super::args::StudyArgs;
 use super::battery::{self, Battery, PLANNING_WEIGHT};
@@ -42,8 +42,8 @@ pub(super) struct Size {
 pub(super) struct Sizer<'a> {
     base: &'a Baseline<'a>,
     args: &'a StudyArgs,
-    pub(super) plant: Yield,
-    pub(super) connection: Connection,
+    plant: Yield,
+    connection: Connection,
     pub(super) readings: Vec<Reading>,
     /// Each interval's net import today.
     pub(super) nets: Vec<f64>,
@@ -114,10 +114,9 @@ impl<'a> Sizer<'a> {
 
     /// The best sizes with foresight. The battery's is zero if even that does not make it pay.
     pub(super) fn with_battery(&self, progress: &Progress) -> Result<Size, Failure> {
-        let rates = battery::rates(&self.base.park.period, self.base.prices, Price::ZERO)?;
         let trial = |size: Size| {
             progress.advance(self.nets.len() * PLANNING_WEIGHT / USUAL_TRIALS);
-            self.cost_with_foresight(size, &rates)
+            self.cost_with_foresight(size)
         };
         let alone = self.beside(0.0);
         let alone_cost = self.cost(&self.nets, alone.solar_w.into(), &[]);
@@ -150,8 +149,9 @@ impl<'a> Sizer<'a> {
     }
 
     /// The cost of the grid's energy, its peaks, the green power and a plant. `flows` are those of
-    /// a battery, if there is one.
+    /// a battery, which also pays for any of today's exports that it takes.
     fn cost(&self, nets: &[f64], watts: f64, flows: &[i64]) -> f64 {
+        let feed_in = self.base.prices.terms.feed_in.0 as f64;
         let mut cost = watts * self.per_watt;
         let mut imported = 0.0;
         let mut first = 0;
@@ -159,8 +159,10 @@ impl<'a> Sizer<'a> {
             let mut peak = 0.0_f64;
             for (index, net) in (first..).zip(&nets[first..first + length]) {
                 let flow = flows.get(index).copied().unwrap_or(0) as f64;
-                let import = (net + flow - watts * self.plant.per_watt[index]).max(0.0);
-                cost += import * self.prices[index];
+                let exchange = net + flow - watts * self.plant.per_watt[index];
+                let import = exchange.max(0.0);
+                let displaced = (exchange.min(0.0) - net.min(0.0)).max(0.0);
+                cost += import * self.prices[index] + displaced * feed_in;
                 imported += import;
                 peak = peak.max(import);
             }
@@ -170,12 +172,13 @@ impl<'a> Sizer<'a> {
         cost + (imported - self.allowed).max(0.0) * self.args.green_premium.0 as f64
     }
 
-    fn cost_with_foresight(&self, size: Size, rates: &agent::Prices) -> Result<f64, Failure> {
+    fn cost_with_foresight(&self, size: Size) -> Result<f64, Failure> {
         let Baseline { park, prices, .. } = *self.base;
         let served = with_plant(&self.readings, self.plant.of(size.solar_w));
         let battery = self.battery(size.battery);
         let simulation = battery.behind(&self.connection, &served, park, prices)?;
-        let dispatch = simulation.run(Strategy::Foresight, rates, &prices.days, || {});
+        let simulation = simulation.with_new_exports_unpaid(&self.nets, prices.terms.feed_in);
+        let dispatch = simulation.run(Strategy::Foresight, prices, || {});
 
         let flows = dispatch.map_err(battery::failure)?.flows;
         let cost = self.cost(&self.nets, size.solar_w.into(), &flows);

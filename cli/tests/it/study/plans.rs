@@ -76,6 +76,21 @@ fn battery_is_recommended_only_if_the_agent_makes_it_pay() {
         "{gain} of {highest}"
     );
 
+    // Without a spread, a battery only loses energy.
+    let step = &plan["steps"][0];
+    assert!(yuan(&step["spread_gain"]) > gain);
+    let [payback, later] =
+        ["payback_months", "narrow_spread_payback_months"].map(|it| step[it].as_u64());
+    assert!(
+        later.is_none_or(|it| 10 * it > 15 * payback.unwrap()),
+        "{step}"
+    );
+    assert!(
+        fixture
+            .read("study.html")
+            .contains("saves money but no carbon")
+    );
+
     let dear = &fixture.json(&format!("{options} --battery-price 3000"))["plan"];
     assert_eq!(dear["no_battery"], "does_not_pay");
 }
@@ -98,4 +113,50 @@ fn goal_as_a_fraction_or_a_price_per_watt_is_refused() {
     let fixture = mill(1);
     fixture.refused("--goal 0.9", "--goal");
     fixture.refused("--goal 90 --solar-price 3", "--solar-price");
+}
+
+#[test]
+fn plan_gains_what_its_quote_does_without_export_revenue_and_has_its_warning() {
+    // The load falls to 4 kW on two days of the week, when the plant exports all but that.
+    let load = |day, _| if day < 5 { 100.0 } else { 1.0 };
+    let fixture = StudyFixture::new(7, &[("mill load", load)]);
+    let prices = "--uniform 1.2 --feed-in 0.4 --demand 0 --solar-price 1500";
+    let plan = &fixture.json(&format!("{prices} --goal 90"))["plan"];
+    assert!(fixture.read("study.html").contains("Exports reach"));
+
+    let watts = plan["solar_w"].as_u64().unwrap();
+    let cost = watts * 3 / 2;
+    let quote = fixture.json(&format!("{prices} --solar {watts}W --cost {cost}"));
+    let [paid, unpaid] =
+        ["returns", "returns_without_exports"].map(|it| &quote["investment"][it]["park"]);
+    let step = &plan["steps"][0];
+    assert_near(yuan(&step["annual_gain"]), yuan(&unpaid["first_year_gain"]));
+    assert_eq!(step["payback_months"], unpaid["payback_months"]);
+    assert_near(
+        yuan(&plan["export_revenue"]),
+        yuan(&paid["first_year_gain"]) - yuan(&unpaid["first_year_gain"]),
+    );
+}
+
+#[test]
+fn battery_pays_for_the_exports_of_an_existing_plant() {
+    // The roof exports 1,600 kWh a day. Storing a kWh saves 0.9 × 0.80, which pays for a battery
+    // only if the export earned little.
+    let sun = |_, hour| if (10..14).contains(&hour) { 200.0 } else { 0.0 };
+    let fixture = StudyFixture::new(28, &[("mill load", |_, _| 100.0), ("roof pv", sun)]);
+    let plan = |feed_in| {
+        let options = format!("--uniform 0.8 --feed-in {feed_in} --demand 0 --goal 90 --roof 0kW");
+        fixture.json(&options)["plan"].clone()
+    };
+    assert_eq!(plan(0.5)["no_battery"], "does_not_pay");
+
+    let plan = plan(0.1);
+    let capacity = plan["battery"]["capacity"].as_f64().unwrap() / 1e3;
+    let stored = (capacity * 0.9 / 0.9_f64.sqrt()).min(1_600.0);
+    let highest = 365.0 * stored * (0.9 * 0.8 - 0.1) - 0.02 * 900.0 * capacity;
+    let gain = yuan(&plan["steps"][0]["annual_gain"]);
+    assert!(
+        (0.93..1.001).contains(&(gain / highest)),
+        "{gain} of {highest}"
+    );
 }

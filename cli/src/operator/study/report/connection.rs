@@ -6,15 +6,34 @@ use super::figures::kilo;
 use crate::operator::study::appraisal::Appraisal;
 use crate::operator::study::park::LANDLORD;
 
+/// The limit that the figures assume, and the [`warnings`].
 pub(super) fn sentences(appraisal: &Appraisal) -> Vec<String> {
+    let assumed = assumed_limit(appraisal).into_iter();
+    assumed.chain(warnings(appraisal)).collect()
+}
+
+pub(super) fn assumed_limit(appraisal: &Appraisal) -> Option<String> {
+    let investment = &appraisal.investment;
+    let limit_w = investment.connection.limit_w();
+    if investment.connection.stated_w.is_some() {
+        return Some(tr!("The connection limit is {} kW.", kilo(limit_w)));
+    }
+    investment.battery.filter(|_| limit_w > 0).map(|_| {
+        tr!(
+            "The battery charges within {} kW, today's peak at its meter. If the connection \
+             carries more, state that with --connection.",
+            kilo(limit_w)
+        )
+    })
+}
+
+pub(super) fn warnings(appraisal: &Appraisal) -> Vec<String> {
     let investment = &appraisal.investment;
     let connection = investment.connection;
     let mut sentences = Vec::new();
     let limit_w = connection.limit_w();
     let peaks = investment.peaks.unwrap_or_default();
-    let limit = kilo(limit_w);
     if connection.stated_w.is_some() {
-        sentences.push(tr!("The connection limit is {} kW.", limit));
         sentences.extend((investment.annual_curtailed > 0).then(|| {
             tr!(
                 "It curtails {} kWh of solar energy a year.",
@@ -28,13 +47,6 @@ pub(super) fn sentences(appraisal: &Appraisal) -> Vec<String> {
             )
         }));
     } else {
-        sentences.extend(investment.battery.filter(|_| limit_w > 0).map(|_| {
-            tr!(
-                "The battery charges within {} kW, today's peak at its meter. If the connection \
-                 carries more, state that with --connection.",
-                limit
-            )
-        }));
         let proven_w = limit_w.max(connection.today.export_w);
         let is_beyond = investment.solar.is_some() && exceeds(peaks.export_w, proven_w);
         sentences.extend(is_beyond.then(|| {

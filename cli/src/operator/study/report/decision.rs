@@ -86,17 +86,22 @@ fn add_division(document: &mut Document, division: Division, owner: usize) {
         tr!("The landlord's battery has its own meters, and stays outside the surplus pool.")
     }));
     document.text(sentences.join(" "));
-    let prices = division.average_price_before.zip(division.average_price);
-    if let Some((before, after)) = prices.filter(|(before, after)| after < before) {
-        document.text(tr!(
-            "The utility's average price falls from {0} to {1} CNY/kWh. That also lowers \
-             average-price leases, the resale cap and the highest lawful fixed price. If all \
-             tenants pay the average price, {2} a year pass from the landlord to them.",
-            shown::average(before),
-            shown::average(after),
-            money(division.passed_on_at_average_price)
-        ));
+    if let Some(text) = passed_on(division) {
+        document.text(text);
     }
+}
+
+pub(super) fn passed_on(division: Division) -> Option<String> {
+    let prices = division.average_price_before.zip(division.average_price);
+    let (before, after) = prices.filter(|(before, after)| after < before)?;
+    Some(tr!(
+        "The utility's average price falls from {0} to {1} CNY/kWh. That also lowers \
+         average-price leases, the resale cap and the highest lawful fixed price. If all \
+         tenants pay the average price, {2} a year pass from the landlord to them.",
+        shown::average(before),
+        shown::average(after),
+        money(division.passed_on_at_average_price)
+    ))
 }
 
 fn verdict(returns: Returns, rate: &str) -> Block {
@@ -216,7 +221,7 @@ fn effects(appraisal: &Appraisal) -> Vec<(String, String)> {
     figures.into_iter().flatten().collect()
 }
 
-fn backup(backup: Option<Backup>) -> String {
+pub(super) fn backup(backup: Option<Backup>) -> String {
     let Some(backup) = backup else {
         return tr!(
             "Solar without a battery backs up nothing, because it shuts down with the grid."

@@ -8,11 +8,12 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 
 use super::assumptions::{of_terms, short_period};
-use super::figures::{header, kilo, money, price, rate, signed, yuan};
+use super::figures::{header, kilo, money, payback, price, rate, signed, yuan};
+use super::{connection, decision};
 use crate::operator::study::plan::{Measure, NoBattery, Plan, PlanStep};
 use crate::operator::study::results::{BATTERY_DAYS_MIN, Study};
 
-/// The plan, and every value that it assumes.
+/// The plan, the warnings that apply to it, and its main assumptions.
 pub(super) fn add_answer(document: &mut Document, study: &Study, plan: &Plan) {
     document.heading(tr!(
         "The cheapest plan for {} clean energy",
@@ -27,22 +28,26 @@ pub(super) fn add_answer(document: &mut Document, study: &Study, plan: &Plan) {
     let limits = [
         solar_limit(plan),
         plan.no_battery.map(no_battery),
-        exports(plan),
-        (plan.green_power > 0).then(|| tr!("The green power includes any that you already buy.")),
+        carbon_of_battery(plan),
+        exports(study, plan),
         short_period(study),
         super::zero_carbon::unmetered_solar(study),
     ];
-    document.notes(
-        [Vec::from_iter(limits.into_iter().flatten()).join(" ")]
-            .into_iter()
-            .filter(|it| !it.is_empty()),
-    );
-    document.notes([assumed(study, plan)]);
+    let connection = plan.quote.iter().flat_map(connection::warnings);
+    let limits = limits.into_iter().flatten().chain(connection);
+    let sentences = limits.chain(prices(plan)).chain([assumed(plan)]);
+    document.notes([Vec::from_iter(sentences).join(" ")]);
 }
 
 /// The same with what a terminal has no room for.
 pub(super) fn add(document: &mut Document, study: &Study, plan: &Plan) {
     add_answer(document, study, plan);
+    document.notes([also_assumed(study, plan)]);
+    if let Some(quote) = &plan.quote {
+        document.notes(connection::assumed_limit(quote));
+        document.notes(quote.division.and_then(decision::passed_on));
+        document.notes([decision::backup(plan.backup)]);
+    }
 
     let pathway = &study.zero_carbon;
     document.notes([
@@ -52,6 +57,7 @@ pub(super) fn add(document: &mut Document, study: &Study, plan: &Plan) {
              Wattle's agent achieves from forecasts. Green power lowers the market-based CO₂, but \
              not the location-based CO₂."
         ),
+        tr!("The green power includes any that you already buy."),
         tr!("Solar: {}", of_terms(pathway.solar_terms)),
         tr!("Battery: {}", of_terms(pathway.battery_terms)),
     ]);
@@ -134,7 +140,10 @@ fn cells(step: &PlanStep) -> [String; 5] {
         signed(step.annual_gain),
         step.payback_months.map_or_else(dash, years),
         kilo(step.avoided_kg),
-        step.cost_per_tonne.map_or_else(dash, yuan),
+        // A tonne's cost means nothing for a battery that pays whether or not it avoids any.
+        step.cost_per_tonne
+            .filter(|it| step.kind != Measure::Battery || *it > 0)
+            .map_or_else(dash, yuan),
     ]
 }
 
@@ -167,28 +176,79 @@ fn no_battery(reason: NoBattery) -> String {
     }
 }
 
-fn exports(plan: &Plan) -> Option<String> {
+fn carbon_of_battery(plan: &Plan) -> Option<String> {
+    let battery = plan.steps.iter().find(|it| it.kind == Measure::Battery)?;
+    (battery.avoided_kg <= 0).then(|| tr!("The battery saves money but no carbon."))
+}
+
+fn exports(study: &Study, plan: &Plan) -> Option<String> {
     (plan.export_revenue > 0).then(|| {
         tr!(
-            "Of the gain, {} is from exports, on which the sizes do not rely.",
+            "New exports count as unpaid; at {0} CNY/kWh, they would add {1} a year.",
+            price(study.prices.terms.feed_in),
             money(plan.export_revenue)
         )
     })
 }
 
-fn assumed(study: &Study, plan: &Plan) -> String {
+/// What the equipment's gain rests on. The title names the tariff.
+fn prices(plan: &Plan) -> Vec<String> {
+    let built = plan
+        .steps
+        .iter()
+        .filter(|it| it.kind != Measure::GreenPower);
+    let built = Vec::from_iter(built);
+    if built.is_empty() {
+        return Vec::new();
+    }
+
+    let gain: i128 = built.iter().map(|it| it.annual_gain).sum();
+    let spread: i128 = built.iter().map(|it| it.spread_gain).sum();
+    let paybacks = built
+        .iter()
+        .map(|it| payback(it.narrow_spread_payback_months));
+    let paybacks = Vec::from_iter(paybacks).join(&tr!(" and "));
+    let dependence = match 100 * spread / gain.max(1) {
+        0 => None,
+        share @ 1.. => Some(tr!(
+            "Their daily spread gives {0}% of the gain; at two thirds of it, payback takes {1}.",
+            share,
+            paybacks
+        )),
+        share => Some(tr!(
+            "Their daily spread costs {0}% of the gain; at two thirds of it, payback takes {1}.",
+            -share,
+            paybacks
+        )),
+    };
+
+    let mut sentences = vec![tr!("The prices of the tariff above are held constant.")];
+    sentences.extend(dependence);
+    sentences.push(tr!(
+        "A market buyer should give its own bills' prices with --price."
+    ));
+    sentences
+}
+
+fn assumed(plan: &Plan) -> String {
     let roof = plan
         .roof_w
         .map_or_else(|| tr!("no limit"), |it| format!("{} kW", kilo(it)));
-    let text = tr!(
-        "Assumed: --roof {0}, --solar-price {1} CNY/kW, --solar-yield {2} kWh/kW, --battery-price \
-         {3} CNY/kWh, --green-premium {4} and --feed-in {5} CNY/kWh, --demand {6} CNY/kW, \
-         --discount-rate {7}, --carbon-factor {8} kg/kWh.",
+    tr!(
+        "Assumed: --roof {0}, --solar-price {1} CNY/kW, --battery-price {2} CNY/kWh and \
+         --green-premium {3} CNY/kWh.",
         roof,
         plan.solar_price,
-        study.locality.yield_kwh_per_kw,
         plan.battery_price,
-        price(plan.green_premium),
+        price(plan.green_premium)
+    )
+}
+
+fn also_assumed(study: &Study, plan: &Plan) -> String {
+    let text = tr!(
+        "Also assumed: --solar-yield {0} kWh/kW, --feed-in {1} CNY/kWh, --demand {2} CNY/kW, \
+         --discount-rate {3}, --carbon-factor {4} kg/kWh.",
+        study.locality.yield_kwh_per_kw,
         price(study.prices.terms.feed_in),
         price(study.prices.demand),
         rate(study.zero_carbon.solar_terms.discount_bp),
