@@ -51,11 +51,11 @@ class Node(Driver):
         self.process.terminate()
         self.process.wait()
 
-    def text(self, command: str, code: int = 0, data: str = "desk") -> str:
+    def text(self, command: str, code: int | None = 0, data: str = "desk") -> str:
         """Runs `wattle`, checks its exit code and returns its output."""
         return self.wattle(command, data, [f"http://{self.api}"], code)
 
-    def run(self, command: str, code: int = 0, data: str = "desk") -> Any:
+    def run(self, command: str, code: int | None = 0, data: str = "desk") -> Any:
         """Counts and logs a command, and returns its JSON output."""
         self.commands += 1
         self.append("commands.txt", f"{stamp(self.now)} wattle {command}")

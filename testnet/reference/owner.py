@@ -6,15 +6,29 @@ import json
 import re
 from typing import Any
 
+from driver import DEADLINE_S, until
 from truth import stamp
 
-from node import Node
+from node import HTTP, Node
 
 EXPORT = "--export export --policy desk/policy"
 
 
-def text_of(park: Node, path: str) -> str:
-    return " ".join(html.unescape(re.sub(r"<[^>]*>", " ", park.get(path))).split())
+def text_of(park: Node, path: str, is_visitor: bool = False) -> str:
+    if is_visitor:
+        with HTTP.open(f"http://{park.api}{path}", timeout=DEADLINE_S) as response:
+            page = response.read().decode()
+    else:
+        page = park.get(path)
+    return " ".join(html.unescape(re.sub(r"<[^>]*>", " ", page)).split())
+
+
+def page_with(park: Node, path: str, patterns: list[str]) -> None:
+    """Waits until a page that the node caches has all the patterns."""
+    until(
+        f"{patterns} on {path}",
+        lambda: all(re.search(it, text_of(park, path)) for it in patterns),
+    )
 
 
 def scaled(cell: str, unit: int) -> int | None:
@@ -41,8 +55,7 @@ def check_year(park: Node, month: str) -> None:
     assert scaled(row["Solar generation, kWh"], 1000) == green["generated"], (row, green)
     assert scaled(row["Solar used in the park, kWh"], 1000) == green["green"], (row, green)
     assert row["Basis of the CO₂"] == co2["basis"], (row, co2)
-    if co2["basis"] == "measured":
-        assert scaled(row["CO₂, kg"], 1000) == co2["value"] // 10**6, (row, co2)
+    assert scaled(row["CO₂, kg"], 1000) == co2["value"] // 10**6, (row, co2)
 
     page = park.get(f"/office/year?year={month[:4]}&lang=en")
     assert f'href="/office?month={month}"' in page, month
@@ -63,13 +76,21 @@ def check_gap(park: Node, months: tuple[str, ...]) -> None:
     assert f"electricity has {intensity:.2f} t/tce" in page, (intensity, page)
 
 
-def published(park: Node) -> Any:
+def regional(park: Node) -> str:
+    return f"--roster roster.toml --store store --now {stamp(park.now)}+08:00"
+
+
+def publication(park: Node) -> str:
+    return f"region publish {regional(park)} --out site"
+
+
+def published(park: Node, province: str = "") -> Any:
     """The park's figures on a district's page, from its export."""
     roster = ["[[park]]", 'id = "p"', 'district = "宝山"', 'policy = "desk/policy"']
-    park.write("roster.toml", [*roster, 'exports = ["export"]'])
-    flags = f"--roster roster.toml --store store --now {stamp(park.now)}+08:00"
-    park.text(f"region sync {flags}")
-    park.text(f"region publish {flags} --out site")
+    provinces = ["[provinces]", f'p = "{province}"'] if province else []
+    park.write("roster.toml", [*roster, 'exports = ["export"]', *provinces])
+    park.text(f"region sync {regional(park)}")
+    park.text(publication(park))
     return json.loads((park.home / "site/summary.json").read_text("utf-8"))["parks"][0]
 
 

@@ -1,6 +1,7 @@
 //! Repository rules that are read from the sources and from Cargo; a missing path fails. Rules that
 //! need name resolution are Clippy's, configured in the `clippy.toml` files.
 
+mod figures;
 mod front_ends;
 mod layers;
 mod lints;
