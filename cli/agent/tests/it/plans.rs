@@ -2,8 +2,11 @@ use std::time::Duration;
 
 use super::*;
 use proptest::prelude::{prop, prop_assert, prop_assert_eq};
+use wattle_agent::delivery::Deliveries;
 use wattle_agent::plan::{FallbackReason, PlanError};
+use wattle_agent::sales::Sales;
 use wattle_agent::site::SiteError;
+use wattle_market::order::Side;
 use wattle_testkit::properties;
 use wattle_testkit::property::occurs;
 
@@ -316,4 +319,58 @@ properties! {
             before = step.held.0;
         }
     }
+}
+
+/// The plan of a site with 1 kWh of load, whose owner has sold this much from 18:00 to 19:00.
+fn plan_with_sale(each_wh: i64) -> Plan {
+    let load = certain(|_| 1_000);
+    let prices = prices(|hour| {
+        if hour % 24 < 6 {
+            (300, 100)
+        } else {
+            (800, 100)
+        }
+    });
+    let mut deliveries = Deliveries::default();
+    for quarter in 72..76 {
+        deliveries.add(
+            JULY.plus(quarter),
+            Side::Sell,
+            WattHours(each_wh),
+            Price(700_000),
+        );
+    }
+
+    let no_buyers = Sales::default();
+    let mut situation = Situation::new(&load, &prices, WattHours(0));
+    situation.sales = Some(&no_buyers);
+    situation.deliveries = Some(&deliveries);
+    let mut site = site();
+    site.sells_stored = true;
+    Plan::make(&site, &situation).unwrap()
+}
+
+#[test]
+fn plan_delivers_a_sale_and_exports_nothing_else() {
+    let plan = plan_with_sale(8_000);
+    let hour = plan
+        .steps
+        .iter()
+        .filter(|it| it.reason == Reason::DeliversOrder);
+    assert_eq!(hour.map(|it| it.sold.0).sum::<i64>(), 32_000);
+    assert_eq!(sum(&plan, |it| it.sold), 32_000);
+    assert_eq!(plan.shortfalls, []);
+}
+
+#[test]
+fn plan_says_how_much_of_a_sale_exceeds_the_batterys_power() {
+    // 40 kW give 10 kWh in an interval, of which the load takes one.
+    let shortfalls = plan_with_sale(15_000).shortfalls;
+    let missing = shortfalls
+        .iter()
+        .map(|it| (it.first, it.last, it.missing.0));
+    assert_eq!(
+        Vec::from_iter(missing),
+        [(JULY.plus(72), JULY.plus(75), 24_000)]
+    );
 }
