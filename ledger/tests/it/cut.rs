@@ -85,8 +85,10 @@ fn seals(leaves: &[Vec<u8>]) -> Vec<u64> {
 /// one ended. This also tests how the independent checks initialize from a state.
 pub(crate) fn check_verifies_in_parts(leaves: &[Vec<u8>], genesis: &Genesis) {
     let policy = policy_of(genesis);
-    let files = full_export(leaves, genesis);
     let seals = seals(leaves);
+    // A verification gives its ledger only if the log ends with a seal.
+    let leaves = &leaves[..seals.last().map_or(leaves.len(), |it| *it as usize)];
+    let files = full_export(leaves, genesis);
     let Some((first, second)) = seals
         .get(seals.len() / 3)
         .zip(seals.get(seals.len() * 2 / 3))
@@ -94,9 +96,8 @@ pub(crate) fn check_verifies_in_parts(leaves: &[Vec<u8>], genesis: &Genesis) {
         return;
     };
     let (all, mut ledger) = verify_resumed(&files, &policy, None, *first);
-    let Some(mut at_the_end) = all.ledger else {
-        return;
-    };
+    assert!(all.report.is_ok(), "{:#?}", all.report.claims);
+    let mut at_the_end = all.ledger.unwrap();
     for (from, next) in [(*first, *second), (*second, leaves.len() as u64)] {
         let (verified, at_next) = verify_resumed(&files, &policy, ledger, next);
         let report = verified.report;
