@@ -73,7 +73,7 @@ use wattle_formats::record::ReadingRule;
 use wattle_formats::registration::{MeterId, ParticipantId, RuleSet};
 use wattle_formats::rejection::Rejection;
 use wattle_formats::supply::SupplyContract;
-use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth, Timestamp};
 use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 
@@ -86,10 +86,9 @@ const BAND_REACH: u64 = 32 * DAY;
 const DAY: u64 = DeliveryInterval::PER_DAY;
 const EARLIEST: DeliveryInterval = DeliveryInterval(0);
 const LATEST: DeliveryInterval = DeliveryInterval(u64::MAX);
+const ALL_TIME: IntervalRange = IntervalRange::new(EARLIEST, LATEST);
 
 type MeterKey = (MeterId, DeliveryInterval);
-/// A first and a last interval.
-type Range = (DeliveryInterval, DeliveryInterval);
 
 /// The tables of the billing rules. All are empty until the rules are activated.
 #[derive(Debug, Clone)]
@@ -277,7 +276,7 @@ impl Billing {
 
     /// A meter's setups by their first interval.
     pub fn setups(&self, meter: MeterId) -> impl Iterator<Item = (DeliveryInterval, &MeterSetup)> {
-        let rows = self.setups.range(keys(meter, (EARLIEST, LATEST)));
+        let rows = self.setups.range(keys(meter, ALL_TIME));
         rows.map(|((_, from), setup)| (*from, setup))
     }
 
@@ -292,8 +291,12 @@ impl Billing {
     }
 
     /// A meter's interval energy from a first to a last interval.
-    pub fn energies(&self, meter: MeterId, range: Range) -> impl Iterator<Item = IntervalEnergy> {
-        let rows = self.energies.range(keys(meter, range));
+    pub fn energies(
+        &self,
+        meter: MeterId,
+        range: (DeliveryInterval, DeliveryInterval),
+    ) -> impl Iterator<Item = IntervalEnergy> {
+        let rows = self.energies.range(keys(meter, range.into()));
         rows.map(|((_, interval), &energy)| IntervalEnergy { interval, energy })
     }
 
@@ -342,9 +345,9 @@ impl State {
     pub fn billing_reads(
         &self,
         meter: MeterId,
-        range: Range,
+        range: (DeliveryInterval, DeliveryInterval),
     ) -> impl DoubleEndedIterator<Item = BillingRead> {
-        let rows = self.billing.reads.range(keys(meter, range));
+        let rows = self.billing.reads.range(keys(meter, range.into()));
         rows.filter_map(|(&(meter, interval), detail)| {
             let register = self.readings.register(meter, interval)?;
             Some(BillingRead {
@@ -432,12 +435,8 @@ fn clear<K: Ord + Copy + Encode, V: Encode>(table: &mut Table<K, V>) {
     remove_where(table, |_, _| true);
 }
 
-fn keys(meter: MeterId, (first, last): Range) -> RangeInclusive<MeterKey> {
-    (meter, first)..=(meter, last.max(first))
-}
-
-fn intervals((first, last): Range) -> impl DoubleEndedIterator<Item = DeliveryInterval> {
-    (first.0..=last.0).map(DeliveryInterval)
+fn keys(meter: MeterId, range: IntervalRange) -> RangeInclusive<MeterKey> {
+    (meter, range.first)..=(meter, range.last.max(range.first))
 }
 
 fn wide(energy: WattHours) -> i128 {

@@ -323,7 +323,7 @@ impl State {
         course.adjusted += u32::from(outcome == Outcome::Adjusted);
         let day = LocalQuarter::of(interval, offset);
         if LocalQuarter::of(course.next, offset).month == day.month
-            && locked.is_none_or(|(_, last)| interval < last)
+            && locked.is_none_or(|it| interval < it.last)
         {
             return false;
         }

@@ -1,14 +1,14 @@
 //! Retroactive changes of prices, terms and tenancy in open months.
 
 use super::corrections::recent;
-use super::{LATEST, ensure, intervals};
+use super::{LATEST, ensure};
 use crate::{Facts, State, clock};
 use wattle_formats::derived::{Backdated, BillingFact};
 use wattle_formats::event::Action;
 use wattle_formats::registration::MeterId;
 use wattle_formats::rejection::Rejection;
 use wattle_market::calendar::{Calendar, DayKind};
-use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalQuarter, Timestamp};
 use wattle_market::point::PointId;
 use wattle_ordered::Set;
 
@@ -155,7 +155,7 @@ impl State {
                     != self.registry.calendars().kind(*at, offset)
         };
 
-        if let Some((_, last)) = self.billing.locked_range() {
+        if let Some(last) = self.billing.locked_range().map(|it| it.last) {
             // Estimates and true-ups also depend on days before the month.
             let frozen = self
                 .billing
@@ -164,11 +164,15 @@ impl State {
                 .map(|(_, closing)| closing.frozen())
                 .fold(last, Ord::max);
             ensure(
-                !intervals(recent((super::EARLIEST, frozen))).any(|at| is_changed(&at)),
+                !recent(IntervalRange::new(super::EARLIEST, frozen))
+                    .intervals()
+                    .any(|at| is_changed(&at)),
                 Rejection::MonthLocked,
             )?;
         }
-        let first = intervals(recent((open, next_gate.minus(1)))).find(is_changed);
+        let first = recent(IntervalRange::new(open, next_gate.minus(1)))
+            .intervals()
+            .find(is_changed);
 
         let earliest = reason.map_or(next_gate, |_| next_gate.min(open));
         self.with_gates_open(earliest, |state| {

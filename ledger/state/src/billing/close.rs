@@ -1,14 +1,14 @@
 //! Turns a month's invoices into bills in whole fen, and sweeps the park's income.
 
 use super::month::RETENTION;
-use super::{LATEST, Range, clear, narrow, remove_where};
+use super::{LATEST, clear, narrow, remove_where};
 use crate::journal::{AccountId, JournalEntry};
 use crate::{Facts, State};
 use wattle_formats::bill::{Bill, BillLine, LineKind, Section, Subtotal};
 use wattle_formats::derived::{BillingFact, Fact, MonthSummary};
 use wattle_formats::registration::{ParticipantId, Point};
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth, LocalQuarter};
 use wattle_market::invoice::{round_to_fen, vat_in_fen};
 use wattle_market::point::PointId;
 use wattle_market::resale::WHOLE_BP;
@@ -17,12 +17,12 @@ use wattle_ordered::Map;
 
 impl State {
     /// Closes the locked month after the final settlement of its last interval.
-    pub(crate) fn close_billing_month(&mut self, range @ (first, last): Range, facts: &mut Facts) {
-        let month = self.month_of(first);
+    pub(crate) fn close_billing_month(&mut self, range: IntervalRange, facts: &mut Facts) {
+        let month = self.month_of(range.first);
         for point in self.months.charged_points(month) {
             let (occupied, intervals) = self.proration(point, range);
             let entered_w = self.billing.demand(month, point);
-            if let Some(lease) = self.registry.leases().at(point, last) {
+            if let Some(lease) = self.registry.leases().at(point, range.last) {
                 let fact = BillingFact::Leased {
                     month,
                     point,
@@ -43,18 +43,18 @@ impl State {
             ));
         }
 
-        let repriced = self.take_repriced_lines(first);
+        let repriced = self.take_repriced_lines(range.first);
         let losses = self.loss_uplifts(range);
         for (participant, amount) in &losses {
             self.billing.resold.entry(*participant).paid += amount;
         }
 
         let start = facts.len();
-        self.close_month(month, range, facts);
+        self.close_month(month, range.into(), facts);
         self.billing.income.remove(&month);
 
         if self.months.closed(month).is_some() {
-            self.add_charges(&facts[start..], first);
+            self.add_charges(&facts[start..], range.first);
             for (key, change) in repriced {
                 self.billing.add_line(key, change.energy, change.paid);
             }
@@ -62,21 +62,21 @@ impl State {
                 self.billing
                     .add_line((participant, LineKind::Losses, None), 0, amount);
             }
-            if self.issue_bills(first, facts).is_none() {
+            if self.issue_bills(range.first, facts).is_none() {
                 let reason = Rejection::AccountOverflow.sentence().to_owned();
                 facts.push((None, Fact::MonthHeld { month, reason }));
             }
         }
 
-        self.forget_month(month, last);
+        self.forget_month(month, range.last);
     }
 
     /// The intervals in which a point was active, and those of the calendar month.
-    pub(crate) fn proration(&self, point: PointId, range: Range) -> (u32, u32) {
+    pub(crate) fn proration(&self, point: PointId, range: IntervalRange) -> (u32, u32) {
         let occupied = self
             .occupancy(self.point(point), range)
-            .map_or(0, |(first, last)| last.0 - first.0 + 1);
-        (occupied as u32, self.calendar_intervals(range.0))
+            .map_or(0, IntervalRange::length);
+        (occupied as u32, self.calendar_intervals(range.first))
     }
 
     pub(crate) fn calendar_intervals(&self, at: DeliveryInterval) -> u32 {
@@ -86,15 +86,15 @@ impl State {
 
     /// Each participant's loss uplift on grid purchases and true-ups. A true-up may belong to any
     /// of the tenant's points that had started, so it uses the lowest of their rates.
-    fn loss_uplifts(&self, (first, last): Range) -> Map<ParticipantId, i128> {
-        let terms = self.registry.billing_terms_at(first);
+    fn loss_uplifts(&self, range: IntervalRange) -> Map<ParticipantId, i128> {
+        let terms = self.registry.billing_terms_at(range.first);
         let mut uplifts: Map<ParticipantId, i128> = Map::new();
         if terms.average.is_some() {
             return uplifts;
         }
 
         let rate = |point: &Point| {
-            let own = self.registry.lease_of(point, last).loss_bp;
+            let own = self.registry.lease_of(point, range.last).loss_bp;
             own.unwrap_or(terms.loss_bp)
         };
         let mut add = |participant, paid: i128, rate: u32| {
@@ -104,7 +104,7 @@ impl State {
             }
         };
 
-        for (point, used) in self.months.grid().uses(self.month_of(first)) {
+        for (point, used) in self.months.grid().uses(self.month_of(range.first)) {
             let point = self.point(point);
             add(point.participant, used.paid, rate(point));
         }
@@ -112,8 +112,8 @@ impl State {
         let lines = self.billing.lines.iter();
         for ((participant, ..), row) in lines.filter(|(key, _)| key.1 == LineKind::TrueUp) {
             let points = self.registry.points().iter().map(|(_, point)| point);
-            let own =
-                points.filter(|point| point.participant == *participant && point.from <= last);
+            let own = points
+                .filter(|point| point.participant == *participant && point.from <= range.last);
             add(
                 *participant,
                 row.paid,

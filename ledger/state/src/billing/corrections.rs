@@ -1,13 +1,13 @@
 //! Entered demand, and the entries that show each correction to the tenants it affects.
 
-use super::{Range, ensure, intervals, narrow, wide};
+use super::{ensure, narrow, wide};
 use crate::{Facts, State};
 use wattle_formats::derived::Fact;
 use wattle_formats::limits::LOOKBACK_INTERVALS_MAX;
 use wattle_formats::metering::{MeteringChange, MeteringCorrection};
 use wattle_formats::registration::{Meter, Ratio};
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_ordered::Set;
 
@@ -31,12 +31,12 @@ impl State {
             .ok_or(Rejection::UnknownPoint)?;
         self.fairness.check_text(reason)?;
         self.check_month_open(month)?;
-        let mut occupied =
-            intervals(recent((self.billing.open().max(point.from), now))).filter(|at| {
-                LocalMonth::of(*at, offset) == month && !self.registry.tenancy().has_ended(id, *at)
-            });
+        let open = IntervalRange::new(self.billing.open().max(point.from), now);
+        let mut occupied = recent(open).intervals().filter(|at| {
+            LocalMonth::of(*at, offset) == month && !self.registry.tenancy().has_ended(id, *at)
+        });
         let first = occupied.next().ok_or(Rejection::DemandInvalid)?;
-        let range = (first, occupied.next_back().unwrap_or(first));
+        let range = IntervalRange::new(first, occupied.last().unwrap_or(first));
         ensure(
             watts <= self.registry.lease_of(point, first).connection_w
                 && !self.is_past_last_run(first),
@@ -57,8 +57,8 @@ impl State {
         after: Ratio,
         leaf: u64,
     ) -> Facts {
-        let range = (at, self.current_interval());
-        if !self.rules_at(at).is_billing() || at >= range.1 {
+        let range = IntervalRange::new(at, self.current_interval());
+        if !self.rules_at(at).is_billing() || at >= range.last {
             return Facts::new();
         }
         let change = MeteringChange::Restart {
@@ -70,11 +70,15 @@ impl State {
     }
 
     /// The points of a meter and of its parent. `None` stands for the park.
-    pub(super) fn affected_points(&self, meter: &Meter, range: Range) -> Set<Option<PointId>> {
+    pub(super) fn affected_points(
+        &self,
+        meter: &Meter,
+        range: IntervalRange,
+    ) -> Set<Option<PointId>> {
         if self.registry.boundary().get(meter.id).is_some() {
             return Set::from_iter([None]);
         }
-        let points = intervals(recent(range)).flat_map(|at| {
+        let points = recent(range).intervals().flat_map(|at| {
             let meters = [meter].into_iter().chain(self.parent_meter(meter, at));
             meters.map(move |meter| Some(self.registry.tenancy().point_of(meter, at)))
         });
@@ -84,19 +88,20 @@ impl State {
     pub(super) fn corrections(
         &self,
         points: Set<Option<PointId>>,
-        range: Range,
+        range: IntervalRange,
         change: MeteringChange,
         event: u64,
         reason: &str,
     ) -> Facts {
         let fact = |point: Option<PointId>| {
-            let issued =
-                intervals(recent(range)).filter_map(|at| self.certificates.get(at, point?));
+            let issued = recent(range)
+                .intervals()
+                .filter_map(|at| self.certificates.get(at, point?));
             let correction = MeteringCorrection {
                 event,
                 point,
-                first: range.0,
-                last: range.1,
+                first: range.first,
+                last: range.last,
                 change,
                 certified: narrow(issued.map(|bundle| wide(bundle.issued)).sum()),
                 reason: reason.to_owned(),
@@ -111,6 +116,9 @@ impl State {
 }
 
 /// Limits a range to start at most `LOOKBACK_INTERVALS_MAX` intervals before its end.
-pub(super) fn recent((first, last): Range) -> Range {
-    (first.max(last.minus(LOOKBACK_INTERVALS_MAX)), last)
+pub(super) fn recent(range: IntervalRange) -> IntervalRange {
+    IntervalRange::new(
+        range.first.max(range.last.minus(LOOKBACK_INTERVALS_MAX)),
+        range.last,
+    )
 }

@@ -1,7 +1,7 @@
 //! Drafts: final settlement applied to a copy of the state.
 
 use super::setup::direction;
-use super::{Range, keys, narrow, wide};
+use super::{keys, narrow, wide};
 use crate::journal::AccountId;
 use crate::ledger::Ledger;
 use crate::runs::FinalRun;
@@ -14,7 +14,7 @@ use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::event::Action;
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth, Timestamp};
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price, WattHours};
 
@@ -247,7 +247,8 @@ impl State {
             } else {
                 course.month
             };
-            months.push(self.draft_month((first, last), course.next, &mut run, observe));
+            let range = IntervalRange::new(first, last);
+            months.push(self.draft_month(range, course.next, &mut run, observe));
         }
         Draft {
             time: self.clock().time,
@@ -259,24 +260,24 @@ impl State {
 
     fn draft_month(
         &mut self,
-        range @ (first, last): Range,
+        range: IntervalRange,
         next: DeliveryInterval,
         run: &mut FinalRun,
         observe: Observer<'_>,
     ) -> MonthDraft {
-        let month = self.month_of(first);
+        let month = self.month_of(range.first);
         let before = self.balances();
         let mut facts = Facts::new();
         let mut gaps = Vec::new();
-        let mut net_import = vec![WattHours::ZERO; super::intervals(range).count()];
+        let mut net_import = vec![WattHours::ZERO; range.length() as usize];
         let mut counted = self.months.net(month);
 
-        for at in super::intervals((next, last)) {
+        for at in IntervalRange::new(next, range.last).intervals() {
             let mut derived = Facts::new();
             while self.prepare_final(at, &mut derived) {
                 run.interrupt();
             }
-            if at == next.max(first) {
+            if at == next.max(range.first) {
                 gaps = self.gaps(range);
             }
             self.run_final(at, run, &mut RunObserver::default(), &mut derived);
@@ -288,7 +289,7 @@ impl State {
                 _ => None,
             });
             let net = closed.unwrap_or_else(|| self.months.net(month));
-            if let Some(index) = at.0.checked_sub(first.0) {
+            if let Some(index) = at.0.checked_sub(range.first.0) {
                 net_import[index as usize] = narrow(counted - net);
             }
             counted = net;
@@ -307,9 +308,9 @@ impl State {
 
         MonthDraft {
             month,
-            first,
-            last,
-            is_complete: self.is_month_start(last.next()),
+            first: range.first,
+            last: range.last,
+            is_complete: self.is_month_start(range.last.next()),
             bills: bills.collect(),
             unposted: unposted.collect(),
             facts,
@@ -343,7 +344,7 @@ impl State {
             .collect()
     }
 
-    fn gaps(&self, range: Range) -> Vec<Gap> {
+    fn gaps(&self, range: IntervalRange) -> Vec<Gap> {
         let mut gaps: Vec<Gap> = Vec::new();
         for (id, row) in self.registry.meters().iter() {
             let payers = self.payer_history(row, range);

@@ -1,7 +1,7 @@
 //! Profiles, history and usage rates: the basis for estimates.
 
 use super::spread::{has_weight, spread};
-use super::{DAY, LATEST, Range, intervals, narrow, wide};
+use super::{DAY, LATEST, narrow, wide};
 use crate::State;
 use crate::readings::registers::Read;
 use bincode::{Decode, Encode};
@@ -11,7 +11,7 @@ use wattle_formats::metering::BANDS;
 use wattle_formats::registration::{Meter, MeterId};
 use wattle_market::calendar::DayKind;
 use wattle_market::exposure::energy_per_interval;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 
@@ -137,11 +137,14 @@ impl State {
     pub(super) fn measured_curve(
         &self,
         meter: MeterId,
-        range: Range,
+        range: IntervalRange,
         closing: DeliveryInterval,
     ) -> impl Iterator<Item = Option<WattHours>> {
-        let has_any = range.0 <= range.1 && self.may_have_measured(meter, range.0, range.1);
-        intervals(range).map(move |at| has_any.then(|| self.measured_until(meter, at, closing))?)
+        let has_any =
+            range.first <= range.last && self.may_have_measured(meter, range.first, range.last);
+        range
+            .intervals()
+            .map(move |at| has_any.then(|| self.measured_until(meter, at, closing))?)
     }
 
     /// False only if no interval in `first..=last` is measured.
@@ -226,12 +229,10 @@ impl State {
 
         let mut weights = [0_u32; BANDS];
         let first = low.0.next();
-        let read = (
-            first.minus(self.likely_lead(meter, (first, high.0))),
-            high.0,
-        );
-        let payers = self.payer_history(meter, (first, high.0));
-        for (at, (weight, band)) in intervals(read).zip(self.weights_and_bands(meter, read)) {
+        let stated = IntervalRange::new(first, high.0);
+        let read = IntervalRange::new(first.minus(self.likely_lead(meter, stated)), high.0);
+        let payers = self.payer_history(meter, stated);
+        for (at, (weight, band)) in read.intervals().zip(self.weights_and_bands(meter, read)) {
             if payers.at(first.max(at)).occupant.is_some() {
                 weights[band] += u32::from(weight);
             }

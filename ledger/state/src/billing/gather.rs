@@ -8,11 +8,11 @@ use super::month::{MeterMonth, Share, Shares};
 use super::periods::Payers;
 use super::series::Slot;
 use super::spread::{spread, spread_within};
-use super::{DAY, Range, RevisableEnergy, intervals, narrow, wide};
+use super::{DAY, RevisableEnergy, narrow, wide};
 use crate::State;
 use wattle_formats::metering::{BANDS, band_with_hours};
 use wattle_formats::registration::Meter;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
@@ -23,30 +23,30 @@ impl State {
     /// Whether a meter's energy in the locked month comes from another period than that month.
     pub(super) fn is_gathered(&self, meter: &Meter) -> bool {
         let period = self.billing.meter_periods.get(&meter.id);
-        period
-            .zip(self.billing.locked_range())
-            .is_some_and(|(period, (first, last))| {
+        period.zip(self.billing.locked_range()).is_some_and(
+            |(period, IntervalRange { first, last, .. })| {
                 let starts_earlier = || {
-                    self.likely_lead(meter, (first, first)) > 0
+                    self.likely_lead(meter, IntervalRange::new(first, first)) > 0
                         && self.payers(meter, first) != self.payers(meter, last)
                 };
                 (period.first, period.last) != (first.max(meter.from), last) || starts_earlier()
-            })
+            },
+        )
     }
 
     /// Places a meter's unbilled slots in the month, and returns each payer's share of them.
-    pub(super) fn gather(&mut self, result: &mut MeterMonth, month: Range) -> Shares {
+    pub(super) fn gather(&mut self, result: &mut MeterMonth, month: IntervalRange) -> Shares {
         let meter = result.meter.clone();
         let targets = self.targets(&meter, month);
 
         let mut groups: Map<Payers, Vec<Slot>> = Map::new();
         let slots = std::mem::take(&mut result.unplaced);
-        let span = |(first, last): Range, slot: &Slot| (first.min(slot.at), last.max(slot.at));
+        let span = |range: IntervalRange, it: &Slot| range.span(IntervalRange::new(it.at, it.at));
         let history = self.payer_history(&meter, slots.iter().fold(month, span));
-        let is_occupied = self.occupant(&meter, month.0).is_some();
+        let is_occupied = self.occupant(&meter, month.first).is_some();
         for slot in slots {
-            let payers = history.at(if is_occupied && is_inherited(&slot, month.0) {
-                month.0
+            let payers = history.at(if is_occupied && is_inherited(&slot, month.first) {
+                month.first
             } else {
                 slot.at
             });
@@ -60,7 +60,7 @@ impl State {
         // Two weeks of energy may have to fit into a leaver's two days.
         let density = groups.iter().map(|(payers, slots)| {
             let room: usize = targets[payers].iter().map(Vec::len).sum();
-            let span = (slots[0].at, slots[slots.len() - 1].at);
+            let span = IntervalRange::new(slots[0].at, slots[slots.len() - 1].at);
             (slots.len() + self.likely_lead(&meter, span) as usize).div_ceil(room)
         });
         result.meter.rated_w = meter
@@ -69,7 +69,7 @@ impl State {
 
         let mut shares = Shares::new();
         for (payers, slots) in groups.iter() {
-            self.place(result, *payers, slots, &targets[payers], month.0);
+            self.place(result, *payers, slots, &targets[payers], month.first);
             add_shares(&mut shares, *payers, slots);
         }
         self.note_period_lengths(&meter, &shares);
@@ -77,13 +77,18 @@ impl State {
     }
 
     /// A meter that now reports intervals has no targets, because its curve must stay as measured.
-    fn targets(&self, meter: &Meter, month: Range) -> Map<Payers, Targets> {
+    fn targets(&self, meter: &Meter, month: IntervalRange) -> Map<Payers, Targets> {
         let mut targets: Map<Payers, Targets> = Map::new();
         if self.is_gathered(meter) {
-            for stretch in self.stretches(meter, (month.0.max(meter.from), month.1)) {
-                let own = targets.entry(self.payers(meter, stretch.0)).or_default();
+            for stretch in self.stretches(
+                meter,
+                IntervalRange::new(month.first.max(meter.from), month.last),
+            ) {
+                let own = targets
+                    .entry(self.payers(meter, stretch.first))
+                    .or_default();
                 let bands = self.weights_and_bands(meter, stretch);
-                for (at, (_, band)) in intervals(stretch).zip(bands) {
+                for (at, (_, band)) in stretch.intervals().zip(bands) {
                     own[band].push(at);
                 }
             }
@@ -156,14 +161,14 @@ impl State {
         };
         let places = || targets.iter().map(|at| (at.0 - range.0.0) as usize);
 
-        let sub_metered = Vec::from_iter(self.sub_metered(meter.id, range));
+        let sub_metered = Vec::from_iter(self.sub_metered(meter.id, range.into()));
         let floors = Vec::from_iter(places().map(|it| sub_metered[it]));
         let rest = total - floors.iter().sum::<i128>();
         if rest <= 0 {
             return spread(total, &floors);
         }
 
-        let profile = self.weights_and_bands(meter, range);
+        let profile = self.weights_and_bands(meter, range.into());
         let weights = places().map(|it| profile[it].0.into());
         let limits = floors.iter().map(|floor| (rating(meter) - floor).max(0));
         let parts = spread_within(

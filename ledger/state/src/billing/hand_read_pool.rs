@@ -1,11 +1,11 @@
 //! Keeps the estimated timing of hand-read energy from deciding money, unless someone asks for it.
 
-use super::{Range, narrow, wide};
+use super::{narrow, wide};
 use crate::State;
 use bincode::{Decode, Encode};
 use wattle_formats::record::HandReadPool;
 use wattle_formats::registration::{Meter, MeterKind};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
 use wattle_market::settlement::PointInput;
@@ -86,7 +86,7 @@ impl State {
     }
 
     /// Stores the periodic points and the main meters' export, as a month is locked.
-    pub(super) fn lock_pool(&mut self, month: Range) {
+    pub(super) fn lock_pool(&mut self, month: IntervalRange) {
         if !self.closes_by_periods() {
             return;
         }
@@ -103,8 +103,8 @@ impl State {
             .iter()
             .any(|it| it.kind == MeterKind::Export);
         if has_register
-            && !self.exempt_points(month.0).is_empty()
-            && let Some(exported) = self.main_total(MeterKind::Export, month)
+            && !self.exempt_points(month.first).is_empty()
+            && let Some(exported) = self.main_total(MeterKind::Export, month.into())
         {
             let bound = PoolBound {
                 exported,
@@ -114,8 +114,8 @@ impl State {
         }
     }
 
-    fn periodic_point(&self, id: PointId, month: Range) -> Option<PeriodicPoint> {
-        let (_, last) = self.occupancy(self.point(id), month)?;
+    fn periodic_point(&self, id: PointId, month: IntervalRange) -> Option<PeriodicPoint> {
+        let last = self.occupancy(self.point(id), month)?.last;
         let mut meters = self.meters_from(id, last);
         meters.retain(|meter| self.periodic_payer(meter, last) == Some(id));
 

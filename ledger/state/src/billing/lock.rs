@@ -3,7 +3,7 @@
 use super::BAND_REACH;
 use super::forecast::Rates;
 use super::setup::depths;
-use super::{Billing, LATEST, Range, clear, ensure};
+use super::{Billing, LATEST, clear, ensure};
 use crate::runs::FinalSettlementProgress;
 use crate::{Facts, State};
 use bincode::{Decode, Encode};
@@ -11,7 +11,7 @@ use wattle_formats::derived::BillingFact;
 use wattle_formats::limits::{APPROVAL_MS, LOCK_MS, PAUSE_MS_MAX};
 use wattle_formats::registration::{Meter, MeterId};
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth, Timestamp};
 use wattle_market::point::PointId;
 use wattle_ordered::Map;
 
@@ -72,13 +72,14 @@ impl Closing {
 impl Billing {
     /// The first interval that is neither closed nor locked.
     pub fn first_unlocked(&self) -> DeliveryInterval {
-        self.locked_range()
-            .map_or(self.open(), |(_, last)| last.next())
+        self.locked_range().map_or(self.open(), |it| it.last.next())
     }
 
     /// The first and last interval of the locked month.
-    pub(crate) fn locked_range(&self) -> Option<Range> {
-        self.lock.get(&()).map(|lock| (self.open(), lock.last))
+    pub(crate) fn locked_range(&self) -> Option<IntervalRange> {
+        self.lock
+            .get(&())
+            .map(|lock| IntervalRange::new(self.open(), lock.last))
     }
 
     /// Rejects a change that starts in a closed or locked month.
@@ -97,7 +98,7 @@ impl Billing {
             .closings
             .get(&meter)
             .map(Closing::frozen)
-            .or(self.locked_range().map(|(_, last)| last));
+            .or(self.locked_range().map(|it| it.last));
         ensure(
             frozen.is_none_or(|frozen| from > frozen),
             Rejection::MonthLocked,
@@ -297,7 +298,7 @@ impl State {
         let last = first
             .last_of_month(self.registry.utc_offset_minutes())
             .min(settled);
-        self.lock_periods((first, last));
+        self.lock_periods(IntervalRange::new(first, last));
         for (meter, closing) in self.closing_registers(last) {
             self.billing.closings.insert(meter, closing);
         }

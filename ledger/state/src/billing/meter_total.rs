@@ -1,9 +1,8 @@
 //! A meter's total over a period, prorated where it was read on other days.
 
-use super::Range;
 use crate::State;
 use wattle_formats::registration::{Meter, MeterId, MeterKind};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::units::WattHours;
 
 /// A meter's energy over a period, after applying the transformer ratio.
@@ -17,7 +16,11 @@ pub struct MeterTotal {
 
 impl MeterTotal {
     /// One meter's total, if its readings allow an estimate.
-    pub fn of(state: &State, meter: &Meter, (first, last): Range) -> Option<MeterTotal> {
+    pub fn of(
+        state: &State,
+        meter: &Meter,
+        (first, last): (DeliveryInterval, DeliveryInterval),
+    ) -> Option<MeterTotal> {
         let id = meter.id;
         let first = first.max(meter.from);
         let measured = (first.0..=last.0)
@@ -36,7 +39,11 @@ impl MeterTotal {
     }
 
     /// The sum of the main meters of one kind. `None` unless the park had one throughout.
-    pub fn of_main(state: &State, kind: MeterKind, period: Range) -> Option<MeterTotal> {
+    pub fn of_main(
+        state: &State,
+        kind: MeterKind,
+        period: (DeliveryInterval, DeliveryInterval),
+    ) -> Option<MeterTotal> {
         let all = || state.registry.boundary().iter();
         all().find(|main| main.from <= period.0)?;
         let mut sum = MeterTotal::default();
@@ -51,12 +58,12 @@ impl MeterTotal {
 
 /// Whether a main meter's total is extrapolated for more than a quarter of the period. A quarter
 /// corresponds to the one week of extrapolation that is allowed in a whole month.
-pub(super) fn is_main_outdated(state: &State, (first, last): Range) -> bool {
-    let allowed = last.next().0.saturating_sub(first.0) / 4;
+pub(super) fn is_main_outdated(state: &State, range: IntervalRange) -> bool {
+    let allowed = range.last.next().0.saturating_sub(range.first.0) / 4;
     let is_outdated = |id| {
         let (read, _) = state.readings.latest(id)?;
-        let total = MeterTotal::of(state, &state.registry.device(id)?, (first, last))?;
-        Some(total.is_prorated && read.plus(allowed) < last)
+        let total = MeterTotal::of(state, &state.registry.device(id)?, range.into())?;
+        Some(total.is_prorated && read.plus(allowed) < range.last)
     };
     let mut meters = state.registry.boundary().iter();
     meters.any(|main| is_outdated(main.id) == Some(true))

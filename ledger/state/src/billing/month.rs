@@ -5,7 +5,7 @@ use super::lock::Closing;
 use super::points::{self, DemandBasis, Downstream, is_deducted};
 use super::series::{Estimator, Slot};
 use super::stretches::aligned;
-use super::{DAY, EARLIEST, LATEST, Range, intervals, keys, narrow, wide};
+use super::{ALL_TIME, DAY, LATEST, keys, narrow, wide};
 use crate::readings::Metered;
 use crate::readings::estimates::MonthGaps;
 use crate::rows::groups::day_of;
@@ -15,7 +15,7 @@ use wattle_formats::bill::BilledMeter;
 use wattle_formats::derived::BillingFact;
 use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::{Meter, MeterId, MeterKind, Point};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
@@ -53,7 +53,7 @@ impl MeterMonth {
 /// The part of a meter's month that one point pays for, or deducts.
 #[derive(Clone, Copy)]
 pub(super) struct Share {
-    pub(super) range: Range,
+    pub(super) range: IntervalRange,
     energy: i128,
     pub(super) estimated: u32,
 }
@@ -71,18 +71,18 @@ impl Share {
         is_actual: bool,
     ) {
         let share = shares.entry(key).or_insert_with(|| Share {
-            range: (at, at),
+            range: IntervalRange::new(at, at),
             energy: 0,
             estimated: 0,
         });
-        share.range = (share.range.0.min(at), share.range.1.max(at));
+        share.range = share.range.span(IntervalRange::new(at, at));
         share.energy += energy;
         share.estimated += u32::from(!is_actual);
     }
 
     /// The mean energy per interval, if none was measured.
     fn estimated_mean(&self) -> Option<i128> {
-        let length = i128::from(self.range.1.0 - self.range.0.0 + 1);
+        let length = self.range.length();
         (i128::from(self.estimated) == length).then(|| self.energy / length)
     }
 }
@@ -99,7 +99,7 @@ impl State {
             return true;
         };
 
-        let range = (at, lock.last);
+        let range = IntervalRange::new(at, lock.last);
         // Sub-meters come first, because an unread parent's estimate covers only the remainder.
         let waiting = self
             .billing
@@ -137,22 +137,22 @@ impl State {
     }
 
     /// The part of a range in which a point is active.
-    pub(super) fn occupancy(&self, point: &Point, (first, last): Range) -> Option<Range> {
+    pub(super) fn occupancy(&self, point: &Point, range: IntervalRange) -> Option<IntervalRange> {
         let end = self
             .registry
             .tenancy()
             .end(point.id)
             .unwrap_or(LATEST)
-            .min(last.next());
-        let first = first.max(point.from);
-        (first < end).then(|| (first, end.minus(1)))
+            .min(range.last.next());
+        let first = range.first.max(point.from);
+        (first < end).then(|| IntervalRange::new(first, end.minus(1)))
     }
 
     fn fix_meter(
         &mut self,
         id: MeterId,
         closing: Closing,
-        range @ (first, last): Range,
+        range: IntervalRange,
         facts: &mut Facts,
     ) {
         self.billing.closings.insert(
@@ -171,9 +171,12 @@ impl State {
         };
 
         let (result, shares) = self.billed_energy(&meter, &closing, range);
-        self.store_finals(&result, &closing, (first, last));
-        for stretch in self.stretches(&meter, (first.max(meter.from), closing.reach)) {
-            let values = &result.values[(stretch.0.0 - first.0) as usize..];
+        self.store_finals(&result, &closing, range);
+        for stretch in self.stretches(
+            &meter,
+            IntervalRange::new(range.first.max(meter.from), closing.reach),
+        ) {
+            let values = &result.values[(stretch.first.0 - range.first.0) as usize..];
             self.deduct_from_parent(&meter, stretch, values, &shares);
         }
 
@@ -186,7 +189,7 @@ impl State {
         }
 
         self.report_meter(&meter, &closing, shares, facts);
-        self.post_true_ups(&result, last, facts);
+        self.post_true_ups(&result, range.last, facts);
 
         let rows = self.carried_rows(&result, range);
         for (point, _) in rows.iter().flat_map(|(_, row)| row.payers).flatten() {
@@ -198,13 +201,15 @@ impl State {
             .insert_all(rows.into_iter().map(|(at, row)| ((id, at), row)));
 
         self.readings.keep_month(id, &MonthGaps::default(), None);
-        self.forget_readings(&meter, last.minus(RETENTION), closing.register);
+        self.forget_readings(&meter, range.last.minus(RETENTION), closing.register);
     }
 
     /// Stores the values that differ from what the meter measured.
-    fn store_finals(&mut self, result: &MeterMonth, closing: &Closing, (first, last): Range) {
+    fn store_finals(&mut self, result: &MeterMonth, closing: &Closing, range: IntervalRange) {
         let meter = &result.meter;
-        let values = intervals((first, closing.reach.min(last))).zip(&result.values);
+        let values = IntervalRange::new(range.first, closing.reach.min(range.last))
+            .intervals()
+            .zip(&result.values);
         let is_plain = |at, value: &Metered| {
             value.actual
                 && self.measured_until(meter.id, at, closing.register) == Some(value.energy)
@@ -221,22 +226,23 @@ impl State {
     fn deduct_from_parent(
         &mut self,
         meter: &Meter,
-        stretch: Range,
+        stretch: IntervalRange,
         values: &[Metered],
         shares: &Shares,
     ) {
-        let Some(parent) = self.parent_meter(meter, stretch.0) else {
+        let Some(parent) = self.parent_meter(meter, stretch.first) else {
             return;
         };
-        let occupant = self.occupant(meter, stretch.0);
+        let occupant = self.occupant(meter, stretch.first);
         // The mean is on the bill, so that the parent can check its demand on paper.
         let estimating = self
-            .occupant(parent, stretch.0)
+            .occupant(parent, stretch.first)
             .filter(|point| self.demand_basis(*point) == DemandBasis::Estimates);
         let mean = estimating.map(|it| shares.get(&(true, it)).and_then(Share::estimated_mean));
 
         let sums = aligned(&self.billing.downstream, parent.id, stretch);
-        let rows: Vec<_> = intervals(stretch)
+        let rows: Vec<_> = stretch
+            .intervals()
             .zip(values.iter().zip(sums))
             .filter(|(_, (value, _))| is_deducted(**value, occupant))
             .map(|(at, (value, sum))| {
@@ -253,7 +259,7 @@ impl State {
         &mut self,
         meter: &Meter,
         closing: &Closing,
-        range: Range,
+        range: IntervalRange,
     ) -> (MeterMonth, Shares) {
         let is_gathered = self.is_gathered(meter);
         let estimator = Estimator {
@@ -277,7 +283,7 @@ impl State {
         (result, shares)
     }
 
-    fn meter_month(&self, estimator: &Estimator<'_>, (first, last): Range) -> MeterMonth {
+    fn meter_month(&self, estimator: &Estimator<'_>, range: IntervalRange) -> MeterMonth {
         let meter = estimator.meter;
         let id = estimator.meter.id;
         let Closing {
@@ -291,29 +297,28 @@ impl State {
         };
         let mut result = MeterMonth {
             meter: meter.clone(),
-            values: intervals((first, end)).map(|_| unread).collect(),
+            values: IntervalRange::new(range.first, end)
+                .intervals()
+                .map(|_| unread)
+                .collect(),
             until: self
                 .billing
                 .meter_periods
                 .get(&id)
-                .map_or(last, |it| it.last),
+                .map_or(range.last, |it| it.last),
             unplaced: Vec::new(),
             closed: Vec::new(),
             carried: Vec::new(),
         };
         let set = |result: &mut MeterMonth, at: DeliveryInterval, energy, actual| {
-            if (first..=end).contains(&at) {
-                result.values[(at.0 - first.0) as usize] = Metered {
+            if (range.first..=end).contains(&at) {
+                result.values[(at.0 - range.first.0) as usize] = Metered {
                     energy: narrow(energy),
                     actual,
                 };
             }
         };
-        let oldest = self
-            .billing
-            .billed
-            .range(keys(id, (EARLIEST, LATEST)))
-            .next();
+        let oldest = self.billing.billed.range(keys(id, ALL_TIME)).next();
         let unbilled = self.billing.first_unbilled(id).max(meter.from);
         let start = oldest.map_or(unbilled, |((_, at), _)| at);
         let mut next = self.readings.earlier(id, start.min(register.next())).next();
@@ -321,7 +326,7 @@ impl State {
             .readings
             .since(id, start)
             .take_while(|(at, _)| *at <= register);
-        let is_in_place = |at| at >= first && !estimator.is_gathered;
+        let is_in_place = |at| at >= range.first && !estimator.is_gathered;
 
         while let Some(low) = next.filter(|low| low.0 < end) {
             next = registers.next();
@@ -351,19 +356,22 @@ impl State {
     }
 
     /// Divides a meter's month among its occupants and those of its parents.
-    fn shares(&self, result: &MeterMonth, range: Range) -> Shares {
+    fn shares(&self, result: &MeterMonth, range: IntervalRange) -> Shares {
         let meter = &result.meter;
         let mut shares = Shares::new();
-        for stretch in self.stretches(meter, (range.0.max(meter.from), range.1)) {
-            let occupant = self.occupant(meter, stretch.0);
-            let parent = self.parent_meter(meter, stretch.0);
-            let parents_occupant = parent.and_then(|it| self.occupant(it, stretch.0));
+        for stretch in self.stretches(
+            meter,
+            IntervalRange::new(range.first.max(meter.from), range.last),
+        ) {
+            let occupant = self.occupant(meter, stretch.first);
+            let parent = self.parent_meter(meter, stretch.first);
+            let parents_occupant = parent.and_then(|it| self.occupant(it, stretch.first));
 
             let values = result
                 .values
                 .iter()
-                .skip((stretch.0.0 - range.0.0) as usize);
-            for (at, value) in intervals(stretch).zip(values) {
+                .skip((stretch.first.0 - range.first.0) as usize);
+            for (at, value) in stretch.intervals().zip(values) {
                 let own = occupant.map(|point| (false, point));
                 let deducting = parents_occupant.filter(|_| is_deducted(*value, occupant));
                 for key in own.into_iter().chain(deducting.map(|point| (true, point))) {
@@ -378,7 +386,7 @@ impl State {
     fn report_meter(&self, meter: &Meter, closing: &Closing, shares: Shares, facts: &mut Facts) {
         let id = meter.id;
         for ((is_deducted, point), share) in shares {
-            let (first, last) = share.range;
+            let IntervalRange { first, last, .. } = share.range;
             let shown = |(interval, register)| {
                 let bands = self
                     .billing
@@ -425,11 +433,11 @@ impl State {
         }
     }
 
-    fn fix_point(&mut self, point: PointId, occupied: Range) {
-        let month = self.month_of(occupied.0);
-        let meters = self.meters_from(point, occupied.0);
+    fn fix_point(&mut self, point: PointId, occupied: IntervalRange) {
+        let month = self.month_of(occupied.first);
+        let meters = self.meters_from(point, occupied.first);
         let curve = self.fixed_sums(&meters, point, occupied);
-        let mut sums = Vec::from_iter(intervals(occupied).zip(curve));
+        let mut sums = Vec::from_iter(occupied.intervals().zip(curve));
         let unscaled: Vec<i128> = sums.iter().map(|(_, sums)| sums.own_use().max(0)).collect();
         let keeps_registers = self.closes_by_registers();
         let price = |at| keeps_registers.then(|| self.tariff_price(point, at))?;

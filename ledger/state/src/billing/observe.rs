@@ -2,7 +2,7 @@
 
 use super::meter_total::is_main_outdated;
 use super::spread::spread;
-use super::{MeterTotal, MonthDraft, Range, intervals, narrow, wide};
+use super::{MeterTotal, MonthDraft, narrow, wide};
 use crate::State;
 use crate::journal::AccountId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +13,7 @@ use wattle_formats::books::{
 use wattle_formats::metering::{BANDS, BandWindow, MeterSetup};
 use wattle_formats::record::DemandLine;
 use wattle_formats::registration::{MeterKind, ParticipantId, Role, TariffId};
-use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth, LocalQuarter};
 use wattle_market::units::{Price, WattHours};
 
 impl State {
@@ -39,7 +39,7 @@ impl State {
             {
                 inputs.set_reading_period(month, read);
             }
-            inputs.set_hand_read_meters(month, self.hand_read_meters(period));
+            inputs.set_hand_read_meters(month, self.hand_read_meters(period.into()));
 
             let draft = drafts.iter().find(|it| it.month == month);
             inputs.set_solar(month, self.solar_inputs(period.into(), draft));
@@ -47,12 +47,13 @@ impl State {
             let hours = inputs.lease_hours(month);
             let windows = books.priced_windows(month);
             if draft.is_some() || !hours.iter().map(|it| &it.windows).eq(&windows) {
-                *hours = Vec::from_iter(windows.iter().map(|it| self.lease_hours(period, it)));
+                *hours =
+                    Vec::from_iter(windows.iter().map(|it| self.lease_hours(period.into(), it)));
             }
 
             let own = inputs.months.entry(month).or_default();
             let main = |kind| Some(MeterTotal::of_main(self, kind, period)?.energy);
-            if draft.is_some_and(|it| !it.is_complete) && is_main_outdated(self, period) {
+            if draft.is_some_and(|it| !it.is_complete) && is_main_outdated(self, period.into()) {
                 // The difference between two forecasts says nothing about losses.
                 own.main_meter = None;
             } else if !is_read {
@@ -64,7 +65,7 @@ impl State {
                 .get(&month)
                 .map(|it| it.exports)
                 .or(own.export_credit);
-            own.tariffs = self.tariffs_in_force(period);
+            own.tariffs = self.tariffs_in_force(period.into());
             own.feed_in = self.registry.terms_at(period.1).feed_in;
             // Old spot prices are pruned, so a closed month keeps the value already computed.
             let line = books.band_totals(month);
@@ -85,7 +86,7 @@ impl State {
                 own.import = curve.map(|curve| {
                     let fitted =
                         line.and_then(|it| self.scale_to_band_totals(period.0, &curve, it));
-                    let mut import = self.priced_import(period, &fitted.unwrap_or(curve));
+                    let mut import = self.priced_import(period.into(), &fitted.unwrap_or(curve));
                     import.line = line.cloned();
                     import
                 });
@@ -131,22 +132,22 @@ impl State {
         });
     }
 
-    fn hand_read_meters(&self, (first, last): Range) -> HandReadMeters {
+    fn hand_read_meters(&self, range: IntervalRange) -> HandReadMeters {
         let registry = &self.registry;
         let tenancy = registry.tenancy();
         let mut all = HandReadMeters::default();
 
         for (id, meter) in registry.meters().iter() {
-            if self.billing.is_periodic(*id, last) {
-                let opening = registry.points().get(&tenancy.point_of(meter, first));
+            if self.billing.is_periodic(*id, range.last) {
+                let opening = registry.points().get(&tenancy.point_of(meter, range.first));
                 let start = opening.map_or(meter.from, |it| it.from.max(meter.from));
-                let end = tenancy.end(tenancy.point_of(meter, last));
+                let end = tenancy.end(tenancy.point_of(meter, range.last));
                 let end = end.map_or(DeliveryInterval(u64::MAX), |it| it.minus(1));
                 all.in_use.insert(*id, (start, end));
             }
         }
 
-        let previous = first.minus(1);
+        let previous = range.first.minus(1);
         all.is_first_period = self.billing.reading_rule(previous).is_none()
             || self.billing.from().is_none_or(|from| previous < from);
         all
@@ -188,7 +189,7 @@ impl State {
         let unmetered = (totals.iter().sum::<i128>() - imported.iter().sum::<i128>()).max(0);
         let even = unmetered.checked_div(curve.len() as i128)?;
         let mut places = [const { Vec::new() }; BANDS];
-        let period = (first, first.plus(curve.len() as u64).minus(1));
+        let period = IntervalRange::new(first, first.plus(curve.len() as u64).minus(1));
         for (index, (_, band)) in self.bands(period, &line.windows).enumerate() {
             places[band].push(index);
         }
@@ -209,28 +210,29 @@ impl State {
     /// The intervals of a period, each with its band under the utility's hours.
     fn bands(
         &self,
-        period: Range,
+        period: IntervalRange,
         windows: &[BandWindow],
     ) -> impl Iterator<Item = (DeliveryInterval, usize)> {
         let hours = MeterSetup {
             windows: windows.to_vec(),
             ..MeterSetup::default()
         };
-        intervals(period).map(move |at| {
+        period.intervals().map(move |at| {
             let local = LocalQuarter::of(at, self.registry.utc_offset_minutes());
             (at, hours.band(local, self.day_kind(at)).into())
         })
     }
 
-    fn lease_hours(&self, period @ (_, last): Range, windows: &[BandWindow]) -> LeaseHours {
+    fn lease_hours(&self, period: IntervalRange, windows: &[BandWindow]) -> LeaseHours {
         let registry = &self.registry;
         let mut hours = LeaseHours::default();
         hours.windows = windows.to_vec();
 
         let points = registry.points().iter().map(|(_, point)| point);
         let occupied = points.filter(|it| self.occupancy(it, period).is_some());
-        hours.points =
-            BTreeMap::from_iter(occupied.map(|it| (it.id, registry.lease_of(it, last).tariff)));
+        hours.points = BTreeMap::from_iter(
+            occupied.map(|it| (it.id, registry.lease_of(it, period.last).tariff)),
+        );
 
         let tariffs = BTreeSet::from_iter(hours.points.values().copied());
         for (at, band) in self.bands(period, windows) {
@@ -245,13 +247,13 @@ impl State {
     }
 
     /// Applies each lease to the park's net import. Under average pricing, none applies.
-    fn priced_import(&self, period @ (first, last): Range, curve: &[WattHours]) -> PricedImport {
+    fn priced_import(&self, period: IntervalRange, curve: &[WattHours]) -> PricedImport {
         let registry = &self.registry;
         let mut import = PricedImport::default();
         let imports = || {
             (0..)
                 .zip(curve)
-                .map(|(offset, it)| (first.plus(offset), i128::from(it.0.max(0))))
+                .map(|(offset, it)| (period.first.plus(offset), i128::from(it.0.max(0))))
         };
         import.energy = imports().map(|it| it.1).sum();
         import.peak = imports().map(|it| it.1).max().unwrap_or(0);
@@ -259,15 +261,16 @@ impl State {
 
         let terms = self
             .months
-            .terms_at(first)
-            .filter(|_| registry.billing_terms_at(first).average.is_none());
-        let (Some(terms), capacity) = (terms, self.months.capacity().prices_at(first)) else {
+            .terms_at(period.first)
+            .filter(|_| registry.billing_terms_at(period.first).average.is_none());
+        let (Some(terms), capacity) = (terms, self.months.capacity().prices_at(period.first))
+        else {
             return import;
         };
 
         // A park's first month can be short, and its monthly charges are then prorated.
         let end_of_month = |at: DeliveryInterval| at.last_of_month(registry.utc_offset_minutes());
-        let end = end_of_month(first);
+        let end = end_of_month(period.first);
         let length = end.0 - end_of_month(end.minus(32 * DeliveryInterval::PER_DAY)).0;
         import.calendar_intervals = length.into();
         let prorated = |charge: i128| charge * curve.len() as i128 / i128::from(length.max(1));
@@ -275,13 +278,13 @@ impl State {
         let mut by_tariff = BTreeMap::new();
         let points = registry.points().iter().map(|(_, point)| point);
         for point in points.filter(|it| self.occupancy(it, period).is_some()) {
-            let lease = registry.lease_of(point, last);
+            let lease = registry.lease_of(point, period.last);
             let mut prices = *by_tariff.entry(lease.tariff).or_insert_with(|| {
                 let mut prices = LeasePrices::default();
                 let tariff = |at| {
                     registry
                         .retail_at(lease.tariff, at)
-                        .or_else(|| registry.retail_at(lease.tariff, last))
+                        .or_else(|| registry.retail_at(lease.tariff, period.last))
                 };
                 for (at, energy) in imports() {
                     let spot = registry
@@ -301,7 +304,7 @@ impl State {
             });
 
             match capacity {
-                Some(_) if self.is_inclusive(point.id, last) => {}
+                Some(_) if self.is_inclusive(point.id, period.last) => {}
                 Some(it) => {
                     prices.capacity_charge =
                         prorated(i128::from(it.connected_w) * i128::from(it.rate()))
@@ -315,15 +318,15 @@ impl State {
     }
 
     /// The tariffs of the points occupied in a period. Empty under average pricing.
-    fn tariffs_in_force(&self, period @ (first, last): Range) -> Vec<TariffInForce> {
+    fn tariffs_in_force(&self, period: IntervalRange) -> Vec<TariffInForce> {
         let registry = &self.registry;
-        if registry.billing_terms_at(first).average.is_some() {
+        if registry.billing_terms_at(period.first).average.is_some() {
             return Vec::new();
         }
         let points = registry.points().iter().map(|(_, point)| point);
         let occupied = points.filter(|point| self.occupancy(point, period).is_some());
         let in_force = |id: TariffId| {
-            let versions = (id, DeliveryInterval(0))..=(id, last);
+            let versions = (id, DeliveryInterval(0))..=(id, period.last);
             let plain = registry.tariffs().range(versions.clone()).next_back();
             match registry.calendars().tariffs().range(versions).next_back() {
                 Some((key, prices)) if plain.is_none_or(|(other, _)| other < key) => {
@@ -334,7 +337,7 @@ impl State {
             }
         };
         let used: BTreeSet<TariffId> = occupied
-            .map(|point| registry.lease_of(point, last).tariff)
+            .map(|point| registry.lease_of(point, period.last).tariff)
             .collect();
         used.into_iter().filter_map(in_force).collect()
     }

@@ -1,51 +1,62 @@
 //! The reading period of the park as a whole, over which its losses are measured.
 
 use super::setup::direction;
-use super::{DAY, PeriodEnd, Range, intervals, narrow, wide};
+use super::{DAY, PeriodEnd, narrow, wide};
 use crate::State;
 use wattle_formats::books::ReadingPeriod;
 use wattle_formats::registration::{Meter, MeterKind};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::units::WattHours;
 
 impl State {
     /// What the main meters of one kind counted for an unclosed month, if registers give both ends.
-    pub fn main_total(&self, kind: MeterKind, month: Range) -> Option<WattHours> {
+    pub fn main_total(
+        &self,
+        kind: MeterKind,
+        month: (DeliveryInterval, DeliveryInterval),
+    ) -> Option<WattHours> {
+        let month = IntervalRange::from(month);
         let boundary = self.registry.boundary();
         boundary.iter().next()?;
 
         let mut sum = 0;
         for main in boundary.iter().filter(|it| it.kind == kind) {
             let period = self.main_period(&self.registry.device(main.id)?, month);
-            sum += self.readings.total(main.id, period.unwrap_or(month))?;
+            sum += self
+                .readings
+                .total(main.id, period.unwrap_or(month).into())?;
         }
         i64::try_from(sum).ok().map(WattHours)
     }
 
     /// The period of a hand-read main meter that the park had throughout the month.
-    fn main_period(&self, main: &Meter, month: Range) -> Option<Range> {
+    fn main_period(&self, main: &Meter, month: IntervalRange) -> Option<IntervalRange> {
         let period = self
-            .meter_period(main, month)
-            .filter(|_| main.from <= month.0)?;
-        Some((period.first, period.last))
+            .meter_period(main, month.into())
+            .filter(|_| main.from <= month.first)?;
+        Some(IntervalRange::new(period.first, period.last))
     }
 
     /// What a month's hand readings cover. `None` without a reading rule or a hand-read meter.
-    pub fn reading_period(&self, month: Range) -> Option<ReadingPeriod> {
-        let rule = self.billing.reading_rule(month.0)?;
-        if month.0 < self.billing.first_unlocked() {
+    pub fn reading_period(
+        &self,
+        month: (DeliveryInterval, DeliveryInterval),
+    ) -> Option<ReadingPeriod> {
+        let month = IntervalRange::from(month);
+        let rule = self.billing.reading_rule(month.first)?;
+        if month.first < self.billing.first_unlocked() {
             return self
                 .billing
                 .reading_periods
-                .get(&self.month_of(month.0))
+                .get(&self.month_of(month.first))
                 .copied();
         }
 
         let mut tenants = Vec::new();
         let mut interval_meters = Vec::new();
-        for meter in self.devices().filter(|it| it.from <= month.1) {
-            match self.meter_period(&meter, month) {
-                Some(own) => tenants.extend(self.payers(&meter, month.1).occupant.map(|_| own)),
+        for meter in self.devices().filter(|it| it.from <= month.last) {
+            match self.meter_period(&meter, month.into()) {
+                Some(own) => tenants.extend(self.payers(&meter, month.last).occupant.map(|_| own)),
                 None => interval_meters.push(meter),
             }
         }
@@ -61,17 +72,18 @@ impl State {
 
         let mut period = ReadingPeriod::default();
         period.day = rule.day;
-        period.previous_day = self.billing.opening_rule(month.0)?.day;
+        period.previous_day = self.billing.opening_rule(month.first)?.day;
         period.tenants = (
-            median(tenants.iter().map(|it| it.first)).unwrap_or(month.0),
-            median(tenants.iter().map(|it| it.last)).unwrap_or(month.1),
+            median(tenants.iter().map(|it| it.first)).unwrap_or(month.first),
+            median(tenants.iter().map(|it| it.last)).unwrap_or(month.last),
         );
-        period.main = main.filter(|_| self.main_total(MeterKind::Import, month).is_some());
-        period.lead = self.month_lead(month.0);
+        let has_total = || self.main_total(MeterKind::Import, month.into()).is_some();
+        period.main = main.filter(|_| has_total()).map(Into::into);
+        period.lead = self.month_lead(month.first);
 
         // While a round is under way, its forecasts say nothing about losses.
-        let is_under_way = !self.is_month_start(month.1.next())
-            && period.main.is_some_and(|it| it.1 != month.1)
+        let is_under_way = !self.is_month_start(month.last.next())
+            && period.main.is_some_and(|it| it.1 != month.last)
             && tenants.iter().any(|it| it.end != PeriodEnd::Reading);
         if !is_under_way {
             period.interval_difference = self.interval_difference(&interval_meters, &period, month);
@@ -84,18 +96,18 @@ impl State {
         &self,
         meters: &[Meter],
         period: &ReadingPeriod,
-        month: Range,
+        month: IntervalRange,
     ) -> Option<WattHours> {
-        let read = period.main.unwrap_or(period.tenants);
+        let read = IntervalRange::from(period.main.unwrap_or(period.tenants));
         let mut sum = 0;
         for meter in meters {
-            let ends = [month.0, month.1, read.0, read.1];
+            let ends = [month.first, month.last, read.first, read.last];
             let occupant = ends
                 .into_iter()
                 .find_map(|at| self.payers(meter, at).occupant);
             let sign = match occupant {
                 _ if self.registry.boundary().get(meter.id).is_some() => -direction(meter),
-                Some(point) if self.payers(meter, month.1).parent.is_none() => {
+                Some(point) if self.payers(meter, month.last).parent.is_none() => {
                     self.import_sign(meter, point)
                 }
                 _ => 0,
@@ -103,12 +115,12 @@ impl State {
             if sign == 0 {
                 continue;
             }
-            if period.lead_of(read, month) > 0 {
+            if period.lead_of(read.into(), month.into()) > 0 {
                 return None;
             }
 
-            let earlier = self.energy_between(meter, read.0.minus(1), month.0.minus(1))?;
-            let later = self.energy_between(meter, month.1, read.1)?;
+            let earlier = self.energy_between(meter, read.first.minus(1), month.first.minus(1))?;
+            let later = self.energy_between(meter, month.last, read.last)?;
             sum += sign * (earlier + later);
         }
         Some(narrow(sum))
@@ -137,7 +149,8 @@ impl State {
                 .or(is_vacant(at).then_some(0))
         };
 
-        let energy = intervals((low.next(), high))
+        let energy = IntervalRange::new(low.next(), high)
+            .intervals()
             .map(measured)
             .sum::<Option<i128>>()
             .or_else(|| Some(self.advance_between(meter.id, register(low)?, register(high)?)))

@@ -3,7 +3,7 @@
 //!
 //! A period begins where the meter's last one ended, so no interval is billed twice or never.
 
-use super::{Billing, DAY, Range, clear, ensure, intervals};
+use super::{Billing, DAY, clear, ensure};
 use crate::State;
 use crate::readings::registers::{Breaks, Read};
 use bincode::{Decode, Encode};
@@ -12,7 +12,7 @@ use wattle_formats::edition::{READING_PERIODS, SOLAR_SHARING};
 use wattle_formats::record::{ReadingRule, Record};
 use wattle_formats::registration::{Meter, MeterId};
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::point::PointId;
 
 /// A rule may start this many intervals ahead, which bounds the number of rules.
@@ -154,12 +154,12 @@ impl State {
 
     /// The same for the register before a period, unless a move-in explains its time, or the period
     /// also ends with a month.
-    pub(super) fn likely_lead(&self, meter: &Meter, period: Range) -> u64 {
-        let opening = period.0.minus(1);
-        let is_continued = self.billing.from() == Some(period.0)
+    pub(super) fn likely_lead(&self, meter: &Meter, period: IntervalRange) -> u64 {
+        let opening = period.first.minus(1);
+        let is_continued = self.billing.from() == Some(period.first)
             || meter.from <= opening && !self.changes_payers(meter, opening);
         let is_likely = is_continued
-            && !self.is_month_start(period.1.next())
+            && !self.is_month_start(period.last.next())
             && self.readings.register(meter.id, opening).is_some();
         self.possible_lead(meter.id, opening) * u64::from(is_likely)
     }
@@ -186,48 +186,56 @@ impl State {
     }
 
     /// Stores the hand-read meters' periods, and what follows from them, as a month is locked.
-    pub(super) fn lock_periods(&mut self, month: Range) {
+    pub(super) fn lock_periods(&mut self, month: IntervalRange) {
         let periods = self
             .devices()
-            .filter_map(|it| Some((it.id, self.meter_period(&it, month)?)));
+            .filter_map(|it| Some((it.id, self.meter_period(&it, month.into())?)));
         for (meter, period) in Vec::from_iter(periods) {
             self.billing.meter_periods.insert(meter, period);
         }
 
-        if let Some(period) = self.reading_period(month) {
+        if let Some(period) = self.reading_period(month.into()) {
             self.billing
                 .reading_periods
-                .insert(self.month_of(month.0), period);
+                .insert(self.month_of(month.first), period);
         }
         self.lock_pool(month);
     }
 
     /// A meter's period in an unclosed month, which is given as far as it is settled. `None` unless
     /// the month has a reading rule and the meter is read by hand.
-    pub fn meter_period(&self, meter: &Meter, month: Range) -> Option<MeterPeriod> {
-        let rule = self.billing.reading_rule(month.0)?;
+    pub fn meter_period(
+        &self,
+        meter: &Meter,
+        month: (DeliveryInterval, DeliveryInterval),
+    ) -> Option<MeterPeriod> {
+        let month = IntervalRange::from(month);
+        let rule = self.billing.reading_rule(month.first)?;
         let locked = self.billing.meter_periods.get(&meter.id).copied();
-        if month.0 == self.billing.open()
+        if month.first == self.billing.open()
             && (locked.is_some() || self.billing.locked_range().is_some())
         {
             return locked;
         }
-        if month.0 < self.billing.open() || !self.is_hand_read(meter, month) {
+        if month.first < self.billing.open() || !self.is_hand_read(meter, month) {
             return None;
         }
 
-        let first = self.period_start(meter, month.0).max(meter.from);
-        let closing = self.closing_reading(meter, rule, first, month.1);
-        let (last, end) = closing.unwrap_or((month.1.max(first.minus(1)), PeriodEnd::Month));
+        let first = self.period_start(meter, month.first).max(meter.from);
+        let closing = self.closing_reading(meter, rule, first, month.last);
+        let (last, end) = closing.unwrap_or((month.last.max(first.minus(1)), PeriodEnd::Month));
         Some(MeterPeriod { first, last, end })
     }
 
     /// Whether a meter is periodic, and has less than a day of interval data in a month.
-    fn is_hand_read(&self, meter: &Meter, month: Range) -> bool {
-        let registers = self.readings.since(meter.id, month.0).map(|it| it.0);
-        let energies = self.billing.energies(meter.id, month).map(|it| it.interval);
-        let mut values = registers.take_while(|at| *at <= month.1).chain(energies);
-        self.billing.is_periodic(meter.id, month.1) && values.nth(DAY as usize - 1).is_none()
+    fn is_hand_read(&self, meter: &Meter, month: IntervalRange) -> bool {
+        let registers = self.readings.since(meter.id, month.first).map(|it| it.0);
+        let energies = self
+            .billing
+            .energies(meter.id, month.into())
+            .map(|it| it.interval);
+        let mut values = registers.take_while(|at| *at <= month.last).chain(energies);
+        self.billing.is_periodic(meter.id, month.last) && values.nth(DAY as usize - 1).is_none()
     }
 
     /// Where the period of the unclosed month that starts with `first` begins.
@@ -288,11 +296,15 @@ impl State {
     ) -> Option<DeliveryInterval> {
         let is_change = |at: &DeliveryInterval| self.changes_payers(meter, *at);
         let change = if read > last {
-            intervals((last, read.minus(1))).find(is_change)
+            IntervalRange::new(last, read.minus(1))
+                .intervals()
+                .find(is_change)
         } else {
-            intervals((read.next(), last))
+            IntervalRange::new(read.next(), last)
+                .intervals()
                 .filter(is_change)
-                .rfind(|at| self.occupant(meter, *at).is_some())
+                .filter(|at| self.occupant(meter, *at).is_some())
+                .last()
         };
         let Some(change) = change else {
             return Some(read);

@@ -5,13 +5,13 @@ use super::lock::Closing;
 use super::setup::direction;
 use super::spread::spread;
 use super::stretches::aligned;
-use super::{Range, intervals, narrow, wide};
+use super::{narrow, wide};
 use crate::State;
 use crate::months::Demand;
 use crate::readings::Metered;
 use bincode::{Decode, Encode};
 use wattle_formats::registration::{Meter, MeterId, MeterKind};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::point::PointId;
 use wattle_market::settlement::{ConnectionEnergy, MeteredEnergy};
 use wattle_market::units::{Price, WattHours};
@@ -318,7 +318,11 @@ impl State {
     }
 
     /// The net consumption behind a meter in intervals of the closing month, at least zero.
-    pub(super) fn sub_metered(&self, meter: MeterId, range: Range) -> impl Iterator<Item = i128> {
+    pub(super) fn sub_metered(
+        &self,
+        meter: MeterId,
+        range: IntervalRange,
+    ) -> impl Iterator<Item = i128> {
         let rows = aligned(&self.billing.downstream, meter, range).into_iter();
         rows.map(|row| row.map_or(0, |it| wide(it.net).clamp(0, INTERVAL_ENERGY_BOUND)))
     }
@@ -355,12 +359,20 @@ impl State {
     }
 
     /// A point's finalized meter energies in a range, before its own use is scaled.
-    pub(super) fn fixed_sums(&self, meters: &[&Meter], point: PointId, range: Range) -> Vec<Sums> {
-        let mut curve = vec![Sums::default(); (range.1.0 - range.0.0 + 1) as usize];
+    pub(super) fn fixed_sums(
+        &self,
+        meters: &[&Meter],
+        point: PointId,
+        range: IntervalRange,
+    ) -> Vec<Sums> {
+        let mut curve = vec![Sums::default(); range.length() as usize];
         for meter in meters {
-            for stretch in self.stretches(meter, (range.0.max(meter.from), range.1)) {
-                if self.registry.tenancy().point_of(meter, stretch.0) == point {
-                    let start = (stretch.0.0 - range.0.0) as usize;
+            for stretch in self.stretches(
+                meter,
+                IntervalRange::new(range.first.max(meter.from), range.last),
+            ) {
+                if self.registry.tenancy().point_of(meter, stretch.first) == point {
+                    let start = (stretch.first.0 - range.first.0) as usize;
                     self.add_fixed(&mut curve[start..], point, stretch, meter);
                 }
             }
@@ -372,10 +384,12 @@ impl State {
     pub(super) fn fixed_energy(
         &self,
         meter: MeterId,
-        range: Range,
+        range: IntervalRange,
         closing: &Closing,
     ) -> impl Iterator<Item = Metered> {
-        let rows = intervals(range).zip(aligned(&self.billing.finals, meter, range));
+        let rows = range
+            .intervals()
+            .zip(aligned(&self.billing.finals, meter, range));
         rows.map(move |(at, fixed)| {
             let measured = || self.measured_until(meter, at, closing.register);
             let (energy, actual) = fixed
@@ -390,7 +404,7 @@ impl State {
         &self,
         curve: &mut [Sums],
         point: PointId,
-        range: Range,
+        range: IntervalRange,
         meter: &Meter,
     ) {
         let Some(closing) = self.billing.closings.get(&meter.id) else {
@@ -427,7 +441,7 @@ impl State {
             return None;
         }
         if self.is_energy_fixed(at) {
-            let points = self.fixed_points((at, at)).into_iter();
+            let points = self.fixed_points(IntervalRange::new(at, at)).into_iter();
             let first = |(point, mut curve): (_, Vec<Sums>)| (point, curve.remove(0).finish());
             return Some(points.map(first).collect());
         }

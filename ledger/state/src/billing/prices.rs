@@ -1,20 +1,20 @@
 //! Monthly terms, the utility bill of an open month, and the prices of final settlement.
 
-use super::{LATEST, MonthStatus, Range, ensure};
+use super::{LATEST, MonthStatus, ensure};
 use crate::State;
 use crate::registry::leases::applies_within;
 use wattle_formats::billing::UtilityBill;
 use wattle_formats::registration::{MeterKind, Point, TariffId};
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::resale::BillingTerms;
 use wattle_market::settlement::{ParkTerms, PointTerms};
 use wattle_market::units::Price;
 use wattle_ordered::{Map, Set};
 
-/// Each tariff with a period in which some point uses it.
-pub(super) type TariffPeriods = Set<(TariffId, Range)>;
+/// Each tariff with the first and last interval of a period in which some point uses it.
+pub(super) type TariffPeriods = Set<(TariffId, DeliveryInterval, DeliveryInterval)>;
 
 impl State {
     pub(crate) fn set_billing_terms(
@@ -124,19 +124,19 @@ impl State {
             .map_or(terms, |(spot, market)| spot.park(market, terms.wheeling))
     }
 
-    pub(super) fn tariff_periods(&self, range: Range) -> TariffPeriods {
+    pub(super) fn tariff_periods(&self, range: IntervalRange) -> TariffPeriods {
         let registry = &self.registry;
         let mut periods = TariffPeriods::new();
         for (id, point) in registry.points().iter() {
-            let Some((mut first, last)) = self.occupancy(point, range) else {
+            let Some(IntervalRange {
+                mut first, last, ..
+            }) = self.occupancy(point, range)
+            else {
                 continue;
             };
             let changes = registry.leases().changes_after(*id, first);
             for next in changes.take_while(|at| *at <= last).chain([last.next()]) {
-                periods.insert((
-                    registry.lease_of(point, first).tariff,
-                    (first, next.minus(1)),
-                ));
+                periods.insert((registry.lease_of(point, first).tariff, first, next.minus(1)));
                 first = next;
             }
         }
@@ -173,8 +173,10 @@ impl State {
         at: DeliveryInterval,
         tariffs: &TariffPeriods,
     ) -> Price {
-        let in_use = tariffs.iter().filter(|(_, it)| (it.0..=it.1).contains(&at));
-        let tariffs = in_use.map(|(tariff, _)| *tariff);
+        let in_use = tariffs
+            .iter()
+            .filter(|(_, first, last)| (*first..=*last).contains(&at));
+        let tariffs = in_use.map(|(tariff, ..)| *tariff);
         match kind {
             MeterKind::Load | MeterKind::Charge | MeterKind::Import => self
                 .final_retail(self.tariff_of(point, at), at)

@@ -12,7 +12,7 @@ use wattle_formats::metering::{BillingRead, IntervalEnergy};
 use wattle_formats::registration::{Meter, MeterId};
 use wattle_formats::rejection::Rejection;
 use wattle_market::exposure::energy_per_interval;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::units::WattHours;
 
 impl State {
@@ -224,7 +224,7 @@ impl State {
             let mut later = self
                 .billing
                 .billed
-                .range(keys(meter.id, (at.next(), LATEST)));
+                .range(keys(meter.id, IntervalRange::new(at.next(), LATEST)));
             let unlocked = self.billing.first_unlocked();
             let locked = (at.next().max(self.billing.open()), unlocked);
             let is_usable = is_latest

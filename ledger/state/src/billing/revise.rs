@@ -1,7 +1,7 @@
 //! Replaces a range of one meter's readings, completely or not at all.
 
 use super::record::{check_energy, check_read};
-use super::{EARLIEST, Range, ReadDetail, RevisionFlags, ensure, keys, narrow, wide};
+use super::{EARLIEST, ReadDetail, RevisionFlags, ensure, keys, narrow, wide};
 use crate::metering::check_register;
 use crate::readings::registers::{Break, Breaks, Read};
 use crate::{Facts, State};
@@ -9,7 +9,7 @@ use wattle_formats::event::Reading;
 use wattle_formats::metering::{BillingRead, MeteringChange, Revision};
 use wattle_formats::registration::{Meter, MeterId};
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::units::WattHours;
 
 impl State {
@@ -36,11 +36,12 @@ impl State {
             .since(id, first)
             .take_while(|(at, _)| *at <= last)
             .collect();
+        let revised = IntervalRange::new(first, last);
         self.check_open(&meter, revision, [&old, &new])?;
         let breaks = self.moved_breaks(id, &old, &new)?;
-        let obsolete = self.check_chain_with_neighbors(&meter, (first, last), &breaks, &new)?;
+        let obsolete = self.check_chain_with_neighbors(&meter, revised, &breaks, &new)?;
 
-        let before = self.recorded_energy(id, (first, last));
+        let before = self.recorded_energy(id, revised);
         let energies = self
             .billing
             .energies(id, (first, last))
@@ -51,14 +52,14 @@ impl State {
         }
         for at in &energies {
             self.billing.energies.remove(&(id, *at));
-            self.mark_revised(id, *at, |revised| revised.energy = true);
+            self.mark_revised(id, *at, |it| it.energy = true);
         }
         self.readings.put_breaks(&breaks);
         for (at, register) in &new {
             self.readings.put(&meter, *at, Some(*register));
         }
         for (at, _) in old.iter().chain(&new) {
-            self.mark_revised(id, *at, |revised| revised.register = true);
+            self.mark_revised(id, *at, |it| it.register = true);
         }
         for read in &revision.reads {
             let detail = ReadDetail {
@@ -71,7 +72,7 @@ impl State {
             self.billing
                 .energies
                 .insert((id, item.interval), item.energy);
-            self.mark_revised(id, item.interval, |revised| revised.energy = true);
+            self.mark_revised(id, item.interval, |it| it.energy = true);
         }
         self.reset_rates(&meter);
 
@@ -80,12 +81,12 @@ impl State {
             removed: (old.len() + energies.len()) as u32,
             added: revision.intervals().count() as u32,
             before,
-            after: self.recorded_energy(id, (first, last)),
+            after: self.recorded_energy(id, revised),
         };
         let range = if old.is_empty() && new.is_empty() {
-            (first, last)
+            revised
         } else {
-            self.enclosing_periods(&meter, (first, last))
+            self.enclosing_periods(&meter, revised)
         };
         let points = self.affected_points(&meter, range);
         facts.extend(self.corrections(points, range, change, leaf, &revision.reason));
@@ -180,21 +181,24 @@ impl State {
     fn check_chain_with_neighbors(
         &self,
         meter: &Meter,
-        (first, last): Range,
+        range: IntervalRange,
         breaks: &Breaks,
         new: &[Read],
     ) -> Result<Vec<Read>, Rejection> {
-        let after = self.readings.since(meter.id, last.next()).take(1);
+        let after = self.readings.since(meter.id, range.last.next()).take(1);
         let mut chain: Vec<Read> = new.iter().copied().chain(after).collect();
         self.check_chain(breaks, meter, &chain)?;
-        chain.splice(..0, self.readings.earlier(meter.id, first).take(1));
-        let mut awaited = self.billing.billed.range(keys(meter.id, (EARLIEST, first)));
+        chain.splice(..0, self.readings.earlier(meter.id, range.first).take(1));
+        let mut awaited = self
+            .billing
+            .billed
+            .range(keys(meter.id, IntervalRange::new(EARLIEST, range.first)));
         match self.check_chain(breaks, meter, &chain) {
             Ok(()) => Ok(Vec::new()),
-            Err(rejection) if self.is_open(meter, first) || awaited.next().is_some() => {
+            Err(rejection) if self.is_open(meter, range.first) || awaited.next().is_some() => {
                 Err(rejection)
             }
-            Err(_) => Ok(self.readings.earlier(meter.id, first).collect()),
+            Err(_) => Ok(self.readings.earlier(meter.id, range.first).collect()),
         }
     }
 
@@ -210,24 +214,25 @@ impl State {
     }
 
     /// The reading periods around a range. Changing a reading changes the energy on both its sides.
-    fn enclosing_periods(&self, meter: &Meter, (first, last): Range) -> Range {
+    fn enclosing_periods(&self, meter: &Meter, range: IntervalRange) -> IntervalRange {
+        let IntervalRange { first, last, .. } = range;
         let before = self.readings.earlier(meter.id, first).next();
         let after = self.readings.since(meter.id, last.next()).next();
         let first = before.map_or(first, |(at, _)| at).next();
-        (first, after.map_or(last, |(at, _)| at).max(first))
+        IntervalRange::new(first, after.map_or(last, |(at, _)| at).max(first))
     }
 
     /// The advance up to the range's last register, plus the interval energy after it.
-    fn recorded_energy(&self, meter: MeterId, (first, last): Range) -> WattHours {
+    fn recorded_energy(&self, meter: MeterId, range: IntervalRange) -> WattHours {
         let readings = &self.readings;
         let low = readings
-            .earlier(meter, first)
-            .chain(readings.since(meter, first))
+            .earlier(meter, range.first)
+            .chain(readings.since(meter, range.first))
             .next();
-        let Some((low, high)) = low.zip(readings.earlier(meter, last.next()).next()) else {
+        let Some((low, high)) = low.zip(readings.earlier(meter, range.last.next()).next()) else {
             return WattHours::ZERO;
         };
-        let energies = self.billing.energies(meter, (first, last));
+        let energies = self.billing.energies(meter, range.into());
         let rest = energies
             .filter(|item| item.interval > high.0)
             .map(|item| wide(item.energy));

@@ -6,10 +6,10 @@
 use super::hand_read_pool::PeriodicPoint;
 use super::points::{Estimated, Sums};
 use super::stretches::aligned;
-use super::{Range, wide};
+use super::wide;
 use crate::State;
 use wattle_formats::registration::{Meter, MeterKind, ParticipantId, TariffId};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::points::Points;
 use wattle_market::settlement::{MeteredEnergy, ParkTerms, PointTerms};
@@ -36,7 +36,7 @@ struct Member {
 
 /// A roster with the range for which it holds, and the locked month's energy in that range.
 pub(crate) struct FinalPeriod {
-    range: Range,
+    range: IntervalRange,
     pub(crate) roster: Roster,
     /// By point and interval. It is absent until the month's energy is fixed.
     energy: Option<Points<Vec<(MeteredEnergy, Estimated)>>>,
@@ -44,7 +44,7 @@ pub(crate) struct FinalPeriod {
 
 impl FinalPeriod {
     pub(crate) fn contains(&self, at: DeliveryInterval) -> bool {
-        (self.range.0..=self.range.1).contains(&at)
+        self.range.contains(at)
     }
 
     /// Each point's energy in an interval, if the month's energy is fixed.
@@ -52,7 +52,7 @@ impl FinalPeriod {
         &self,
         at: DeliveryInterval,
     ) -> Option<impl Iterator<Item = (PointId, &(MeteredEnergy, Estimated))>> {
-        let index = (at.0 - self.range.0.0) as usize;
+        let index = (at.0 - self.range.first.0) as usize;
         let points = self.energy.as_ref()?.iter();
         Some(points.map(move |(point, curve)| (*point, &curve[index])))
     }
@@ -69,7 +69,7 @@ impl FinalPeriod {
 impl State {
     /// Resolves the points and their energy from an interval on, for at most `length` intervals.
     pub(crate) fn final_period(&self, first: DeliveryInterval, length: u64) -> FinalPeriod {
-        let month_end = self.billing.locked_range().map_or(first, |it| it.1);
+        let month_end = self.billing.locked_range().map_or(first, |it| it.last);
         let mut last = first.plus(length - 1).min(month_end).max(first);
         if last > first {
             let changes = self.roster_changes(first).into_iter();
@@ -80,14 +80,16 @@ impl State {
         debug_assert!(last == first || roster == self.roster(last));
         let energy = self.is_energy_fixed(first).then(|| {
             let finish = |it: Sums| (it.energy(), it.into_estimated());
-            let points = self.fixed_points((first, last)).into_iter();
+            let points = self
+                .fixed_points(IntervalRange::new(first, last))
+                .into_iter();
             points
                 .map(|(point, curve)| (point, curve.into_iter().map(finish).collect()))
                 .collect()
         });
 
         FinalPeriod {
-            range: (first, last),
+            range: IntervalRange::new(first, last),
             roster,
             energy,
         }
@@ -122,17 +124,17 @@ impl State {
     }
 
     /// The sums of each point that has an occupied meter, in a range without a change of occupant.
-    pub(super) fn fixed_points(&self, range: Range) -> Vec<(PointId, Vec<Sums>)> {
+    pub(super) fn fixed_points(&self, range: IntervalRange) -> Vec<(PointId, Vec<Sums>)> {
         let meters = self.registry.meters().iter().map(|(_, meter)| meter);
         let mut occupied: Vec<(PointId, &Meter)> = meters
-            .filter(|meter| meter.from <= range.0)
-            .filter_map(|meter| Some((self.occupant(meter, range.0)?, meter)))
+            .filter(|meter| meter.from <= range.first)
+            .filter_map(|meter| Some((self.occupant(meter, range.first)?, meter)))
             .collect();
         occupied.sort_by_key(|(point, _)| *point);
 
         let of_point = |meters: &[(PointId, &Meter)]| {
             let point = meters[0].0;
-            let mut curve = vec![Sums::default(); (range.1.0 - range.0.0 + 1) as usize];
+            let mut curve = vec![Sums::default(); range.length() as usize];
             for (_, meter) in meters {
                 self.add_fixed(&mut curve, point, range, meter);
             }

@@ -6,12 +6,12 @@ use super::corrections::recent;
 use super::forecast::{HISTORY_DAYS, SimilarDays, rating};
 use super::lock::Closing;
 use super::spread::{has_weight, spread, spread_within};
-use super::{DAY, Range, RevisableEnergy, intervals, keys, narrow, wide};
+use super::{DAY, RevisableEnergy, keys, narrow, wide};
 use crate::State;
 use crate::readings::registers::Read;
 use wattle_formats::metering::{BANDS, BillingRead, band_with_hours};
 use wattle_formats::registration::Meter;
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 use wattle_ordered::Map;
@@ -65,7 +65,7 @@ pub(super) struct Estimator<'a> {
 impl Estimator<'_> {
     /// The energy after the last register, up to `last`. Closed months stay as billed.
     pub(super) fn open_period(&self, low: Read, last: DeliveryInterval) -> Vec<Slot> {
-        let mut slots = self.slots((low.0.next(), last), None);
+        let mut slots = self.slots(IntervalRange::new(low.0.next(), last), None);
         let history = self.histories(&slots);
         for (slot, history) in slots.iter_mut().zip(history) {
             if let Some(billed) = slot.billed {
@@ -82,7 +82,7 @@ impl Estimator<'_> {
 
     /// The energy between two consecutive registers.
     pub(super) fn period(&self, low: Read, high: Read) -> Vec<Slot> {
-        let mut slots = self.slots((low.0.next(), high.0), Some(high.0));
+        let mut slots = self.slots(IntervalRange::new(low.0.next(), high.0), Some(high.0));
         let mut total = self.state.advance_between(self.meter.id, low, high);
         // The rules before fairness have no true-up, so exclude their share, prorated by time.
         let before = self.state.fair_from().unwrap_or_default().minus(1);
@@ -199,8 +199,9 @@ impl Estimator<'_> {
             inside[slot.band] += i128::from(slot.is_gap());
             has_hours[slot.band] = true;
         }
-        for at in intervals((opening.0.next(), low.0)).chain(intervals((high.0.next(), closing.0)))
-        {
+        let before = IntervalRange::new(opening.0.next(), low.0);
+        let after = IntervalRange::new(high.0.next(), closing.0);
+        for at in before.intervals().chain(after.intervals()) {
             let (_, band) = state.weight_and_band(meter, at);
             match state.measured(meter.id, at) {
                 Some(energy) => left[band] -= wide(energy),
@@ -226,7 +227,7 @@ impl Estimator<'_> {
     }
 
     /// The slots of a range. Vacant intervals have one only if some of their energy is known.
-    fn slots(&self, (first, last): Range, read_at: Option<DeliveryInterval>) -> Vec<Slot> {
+    fn slots(&self, range: IntervalRange, read_at: Option<DeliveryInterval>) -> Vec<Slot> {
         let Estimator { state, meter, .. } = *self;
         let slots_from = |start| {
             let day = state.meter_day(meter, start);
@@ -251,26 +252,29 @@ impl Estimator<'_> {
             }
         };
 
-        let stored = state.billing.billed.range(keys(meter.id, (first, last)));
+        let stored = state.billing.billed.range(keys(meter.id, range));
         let closed = self
-            .previously_billed_energy(first)
+            .previously_billed_energy(range.first)
             .into_iter()
             .chain(stored.map(|((_, at), row)| (at, *row)));
         let closed =
             closed.map(|(at, row)| slots_from(at)(at, wide(row.known), row.peak, Some(row)));
         let mut slots = Vec::from_iter(closed);
 
-        let unbilled = first.max(state.billing.first_unbilled(meter.id));
-        slots.reserve((last.0 + 1).saturating_sub(unbilled.0) as usize);
-        for stretch in state.daily_stretches(meter, (unbilled, last)) {
-            let slot = slots_from(stretch.0);
+        let unbilled = range.first.max(state.billing.first_unbilled(meter.id));
+        let unbilled = IntervalRange::new(unbilled, range.last);
+        slots.reserve(unbilled.length() as usize);
+        for stretch in state.daily_stretches(meter, unbilled) {
+            let slot = slots_from(stretch.first);
             // The sub-meters' sums belong to the month, and not to this meter's reading period.
-            let is_misaligned =
-                self.is_gathered && read_at.is_some() && state.occupant(meter, stretch.0).is_some();
+            let is_misaligned = self.is_gathered
+                && read_at.is_some()
+                && state.occupant(meter, stretch.first).is_some();
             let measured = state.measured_curve(meter.id, stretch, self.closing.register);
             let values = measured.zip(state.sub_metered(meter.id, stretch));
 
-            let open = intervals(stretch)
+            let open = stretch
+                .intervals()
                 .zip(values)
                 .map(|(at, (measured, downstream))| {
                     let downstream = if is_misaligned { 0 } else { downstream };
@@ -293,8 +297,12 @@ impl Estimator<'_> {
             return Vec::new();
         }
 
-        let range = recent((first.max(state.fair_from().unwrap_or(open)), open.minus(1)));
-        let occupied: Vec<_> = intervals(range)
+        let range = recent(IntervalRange::new(
+            first.max(state.fair_from().unwrap_or(open)),
+            open.minus(1),
+        ));
+        let occupied: Vec<_> = range
+            .intervals()
             .filter_map(|at| Some((at, state.occupant(meter, at)?)))
             .collect();
 

@@ -7,7 +7,7 @@ use wattle_formats::limits::SUB_METER_DEPTH_MAX;
 use wattle_formats::metering::{Amendment, MeterSetup, MeteringChange};
 use wattle_formats::registration::{Meter, MeterId, MeterKind, Metering, Ratio};
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::point::PointId;
 use wattle_ordered::Map;
 
@@ -66,13 +66,16 @@ impl State {
         let (breaks, first) = self.with_ratio(&meter, from, ratio)?;
 
         self.billing.check_unfrozen(id, first)?;
-        let range = (first, now.max(from));
+        let range = IntervalRange::new(first, now.max(from));
         let mut points = self.affected_points(&meter, range);
         let before = self.readings.breaks().of(id).at(from).ratio;
         self.readings.put_breaks(&breaks);
         self.registry.set_rating(id, rated_w);
         self.amend_identifiers(amendment);
-        let later = self.billing.setups.range(keys(id, (from, LATEST)));
+        let later = self
+            .billing
+            .setups
+            .range(keys(id, IntervalRange::new(from, LATEST)));
         for key in later.map(|(key, _)| *key).collect::<Vec<_>>() {
             self.billing.setups.remove(&key);
         }
@@ -180,7 +183,9 @@ impl State {
         let open = self.billing.open();
         let links = setups.iter().filter_map(|(&(meter, from), setup)| {
             let parent = setup.parent?;
-            let next = setups.range(keys(meter, (from, LATEST))).nth(1);
+            let next = setups
+                .range(keys(meter, IntervalRange::new(from, LATEST)))
+                .nth(1);
             next.is_none_or(|((_, until), _)| *until > open)
                 .then_some((meter, parent, from))
         });

@@ -123,10 +123,10 @@ impl State {
         let next = self.runs.course().map(|course| course.next);
         if let Some(from) = billing.from() {
             let is_in_step = next.is_some_and(|next| match billing.locked_range() {
-                Some((first, last)) => {
-                    (first..=last).contains(&next)
-                        && last.0 - first.0 < 31 * DAY
-                        && last < self.clock().next_settlement
+                Some(locked) => {
+                    locked.contains(next)
+                        && locked.last.0 - locked.first.0 < 31 * DAY
+                        && locked.last < self.clock().next_settlement
                 }
                 None => next.max(from) == billing.open(),
             });
@@ -134,8 +134,8 @@ impl State {
         }
 
         for (_, closing) in billing.closings.iter() {
-            let is_near = billing.locked_range().is_some_and(|(_, last)| {
-                (last..=last.plus(GAP_INTERVALS_MAX)).contains(&closing.reach)
+            let is_near = billing.locked_range().is_some_and(|it| {
+                (it.last..=it.last.plus(GAP_INTERVALS_MAX)).contains(&closing.reach)
             });
             let mut rates = closing.rates.iter().flat_map(|rates| rates.bands);
             check(

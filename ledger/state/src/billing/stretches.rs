@@ -1,14 +1,14 @@
 //! Divides a meter's time into stretches in which nothing about it changes, so that its setup,
 //! payers and calendar are looked up once for each of them, and not for each interval.
 
+use super::DAY;
 use super::periods::Payers;
-use super::{DAY, Range, intervals};
 use crate::State;
 use crate::rows::groups::{GroupedKey, Groups};
 use wattle_formats::metering::{FLAT_BAND, MeterSetup};
 use wattle_formats::registration::{Meter, MeterKind};
 use wattle_market::calendar::DayKind;
-use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalQuarter};
 
 /// What a meter's profile and time-of-use bands say about one local day.
 pub(super) struct MeterDay<'a> {
@@ -62,7 +62,7 @@ impl State {
     }
 
     /// Splits a range wherever the rules, a meter's setup or its payers can change.
-    pub(super) fn stretches(&self, meter: &Meter, range: Range) -> Vec<Range> {
+    pub(super) fn stretches(&self, meter: &Meter, range: IntervalRange) -> Vec<IntervalRange> {
         let mut changes = Vec::from_iter(self.billing.from());
         self.add_occupant_changes(meter, &mut changes);
         for (from, setup) in self.billing.setups(meter.id) {
@@ -75,12 +75,16 @@ impl State {
     }
 
     /// Like `stretches`, but also splits at each local midnight.
-    pub(super) fn daily_stretches(&self, meter: &Meter, range: Range) -> Vec<Range> {
-        let days = |(first, last): Range| {
-            let local = LocalQuarter::of(first, self.registry.utc_offset_minutes());
-            let midnight = first.plus(DAY - u64::from(local.quarter_of_day));
-            let midnights = intervals((midnight, last)).step_by(DAY as usize);
-            split((first, last), midnights.collect())
+    pub(super) fn daily_stretches(
+        &self,
+        meter: &Meter,
+        range: IntervalRange,
+    ) -> Vec<IntervalRange> {
+        let days = |stretch: IntervalRange| {
+            let local = LocalQuarter::of(stretch.first, self.registry.utc_offset_minutes());
+            let midnight = stretch.first.plus(DAY - u64::from(local.quarter_of_day));
+            let rest = IntervalRange::new(midnight, stretch.last);
+            split(stretch, rest.intervals().step_by(DAY as usize).collect())
         };
         let stretches = self.stretches(meter, range);
         stretches.into_iter().flat_map(days).collect()
@@ -97,34 +101,41 @@ impl State {
     }
 
     /// The profile weight and time-of-use band of each interval of a range.
-    pub(super) fn weights_and_bands(&self, meter: &Meter, range: Range) -> Vec<(u8, usize)> {
+    pub(super) fn weights_and_bands(
+        &self,
+        meter: &Meter,
+        range: IntervalRange,
+    ) -> Vec<(u8, usize)> {
         let mut all = Vec::new();
         for stretch in self.daily_stretches(meter, range) {
-            let day = self.meter_day(meter, stretch.0);
-            all.extend(intervals(stretch).map(|at| day.weight_and_band(at)));
+            let day = self.meter_day(meter, stretch.first);
+            all.extend(stretch.intervals().map(|at| day.weight_and_band(at)));
         }
         all
     }
 
-    pub(super) fn payer_history(&self, meter: &Meter, range: Range) -> PayerHistory {
+    pub(super) fn payer_history(&self, meter: &Meter, range: IntervalRange) -> PayerHistory {
         let stretches = self.stretches(meter, range).into_iter();
-        let rows = stretches.map(|(first, last)| (last, self.payers(meter, first)));
+        let rows = stretches.map(|it| (it.last, self.payers(meter, it.first)));
         PayerHistory(rows.collect())
     }
 }
 
 /// Splits a range before each of these intervals. An empty range has no parts.
-fn split((mut first, last): Range, mut changes: Vec<DeliveryInterval>) -> Vec<Range> {
+fn split(range: IntervalRange, mut changes: Vec<DeliveryInterval>) -> Vec<IntervalRange> {
+    let IntervalRange {
+        mut first, last, ..
+    } = range;
     changes.retain(|at| first < *at && *at <= last);
     changes.sort_unstable();
     changes.dedup();
 
     let mut parts = Vec::with_capacity(changes.len() + 1);
     for next in changes {
-        parts.push((first, next.minus(1)));
+        parts.push(IntervalRange::new(first, next.minus(1)));
         first = next;
     }
-    parts.extend((first <= last).then_some((first, last)));
+    parts.extend((first <= last).then_some(IntervalRange::new(first, last)));
     parts
 }
 
@@ -132,12 +143,13 @@ fn split((mut first, last): Range, mut changes: Vec<DeliveryInterval>) -> Vec<Ra
 pub(super) fn aligned<O: Copy, V>(
     rows: &Groups<(O, DeliveryInterval), V>,
     owner: O,
-    (first, last): Range,
+    range: IntervalRange,
 ) -> Vec<Option<&V>>
 where
     (O, DeliveryInterval): GroupedKey,
 {
-    let mut all = vec![None; (last.0 + 1).saturating_sub(first.0) as usize];
+    let IntervalRange { first, last, .. } = range;
+    let mut all = vec![None; range.length() as usize];
     if first <= last {
         rows.range((owner, first)..=(owner, last))
             .for_each(|((_, at), row)| all[(at.0 - first.0) as usize] = Some(row));
@@ -152,9 +164,13 @@ mod tests {
     #[test]
     fn range_is_split_only_at_changes_inside_it() {
         let parts = |first, last, changes: &[u64]| {
-            let range = (DeliveryInterval(first), DeliveryInterval(last));
+            let range = IntervalRange::new(DeliveryInterval(first), DeliveryInterval(last));
             let changes = changes.iter().copied().map(DeliveryInterval).collect();
-            Vec::from_iter(split(range, changes).iter().map(|it| (it.0.0, it.1.0)))
+            Vec::from_iter(
+                split(range, changes)
+                    .iter()
+                    .map(|it| (it.first.0, it.last.0)),
+            )
         };
         assert_eq!(parts(5, 9, &[10, 9, 5, 7, 7, 1]), [(5, 6), (7, 8), (9, 9)]);
         assert_eq!(parts(5, 5, &[5, 6]), [(5, 5)]);

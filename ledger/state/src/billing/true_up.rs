@@ -3,13 +3,13 @@
 use super::month::MeterMonth;
 use super::series::Slot;
 use super::setup::direction;
-use super::{Range, RevisableEnergy, narrow, wide};
+use super::{RevisableEnergy, narrow, wide};
 use crate::journal::{AccountId, JournalEntry};
 use crate::{Facts, State};
 use wattle_formats::bill::LineKind;
 use wattle_formats::derived::Fact;
 use wattle_formats::registration::{Meter, MeterKind};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price};
 use wattle_ordered::{Map, Set};
@@ -27,7 +27,7 @@ impl State {
     pub(super) fn carried_rows(
         &self,
         result: &MeterMonth,
-        range: Range,
+        range: IntervalRange,
     ) -> Vec<(DeliveryInterval, RevisableEnergy)> {
         if result.carried.is_empty() {
             return Vec::new();
@@ -42,7 +42,7 @@ impl State {
             .filter_map(|slot| self.occupant(&result.meter, slot.priced_at));
         let siblings: Map<_, _> = Set::from_iter(points)
             .into_iter()
-            .map(|point| (point, self.meters_from(point, range.0)))
+            .map(|point| (point, self.meters_from(point, range.first)))
             .collect();
 
         let mut rows = Vec::new();
@@ -65,7 +65,9 @@ impl State {
                 let siblings = siblings.get(&point).map_or(&[][..], Vec::as_slice);
                 // The export comes from a sub-meter, so it only reduces the point's own use.
                 let is_netted = meter?.kind == MeterKind::Export
-                    && self.fixed_sums(siblings, point, (priced_at, priced_at))[0].is_clipped();
+                    && self.fixed_sums(siblings, point, IntervalRange::new(priced_at, priced_at))
+                        [0]
+                    .is_clipped();
                 let kind = if is_netted {
                     MeterKind::Load
                 } else {

@@ -8,11 +8,11 @@ use super::forecast::rating;
 use super::points::Sums;
 use super::setup::direction;
 use super::spread::{spread, spread_within};
-use super::{Range, intervals, narrow, wide};
+use super::{narrow, wide};
 use crate::State;
 use std::cmp::Reverse;
 use wattle_formats::registration::{Meter, MeterId, MeterKind};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::point::PointId;
 use wattle_market::units::Price;
 use wattle_ordered::Map;
@@ -73,9 +73,9 @@ struct Import {
 
 impl State {
     /// Rearranges the estimates of a point that exports, once all meters are fixed.
-    pub(super) fn separate_directions(&mut self, point: PointId, occupied: Range) {
+    pub(super) fn separate_directions(&mut self, point: PointId, occupied: IntervalRange) {
         let own: Vec<Meter> =
-            Vec::from_iter(self.meters_from(point, occupied.0).into_iter().cloned());
+            Vec::from_iter(self.meters_from(point, occupied.first).into_iter().cloned());
         let curves = |kind| {
             let meters = own.iter().filter(move |meter| meter.kind == kind);
             meters.filter_map(|meter| self.curve(meter, point, occupied))
@@ -126,7 +126,7 @@ impl State {
         &self,
         own: &[Meter],
         point: PointId,
-        occupied: Range,
+        occupied: IntervalRange,
         value: fn(&Sums) -> i128,
     ) -> Vec<i128> {
         let own = Vec::from_iter(own);
@@ -136,7 +136,7 @@ impl State {
 
     /// A meter's load curve while `point` is occupied, or `None` if the meter starts after the
     /// month.
-    fn curve(&self, meter: &Meter, point: PointId, occupied: Range) -> Option<Curve> {
+    fn curve(&self, meter: &Meter, point: PointId, occupied: IntervalRange) -> Option<Curve> {
         let closing = self.billing.closings.get(&meter.id)?;
         let mut curve = Curve {
             meter: Meter {
@@ -152,7 +152,7 @@ impl State {
         // Gathered values are not at their true times, so no measurement holds them in place.
         let is_in_place = !self.is_gathered(meter);
         let energy = self.fixed_energy(meter.id, occupied, closing);
-        for (at, fixed) in intervals(occupied).zip(energy) {
+        for (at, fixed) in occupied.intervals().zip(energy) {
             let parent = self.parent_meter(meter, at);
             let parent = parent.map(|parent| (parent.id, self.occupant(parent, at)));
             let is_plant_behind = meter.kind == MeterKind::Generation
@@ -192,20 +192,26 @@ impl State {
             .filter(|_| registry.spot().at(at).is_none())
     }
 
-    fn price_bands(&self, meter: &Meter, point: PointId, occupied: Range) -> Vec<PriceBand> {
+    fn price_bands(
+        &self,
+        meter: &Meter,
+        point: PointId,
+        occupied: IntervalRange,
+    ) -> Vec<PriceBand> {
         let band = |at| {
             (
                 self.weight_and_band(meter, at).1,
                 self.tariff_price(point, at),
             )
         };
-        intervals(occupied).map(band).collect()
+        occupied.intervals().map(band).collect()
     }
 
     /// Stores the moved estimates, also in the sums that a parent deducts.
-    fn store(&mut self, curve: &Curve, occupied: Range) {
+    fn store(&mut self, curve: &Curve, occupied: IntervalRange) {
         let id = curve.meter.id;
-        for (index, at) in intervals(occupied)
+        for (index, at) in occupied
+            .intervals()
             .enumerate()
             .filter(|it| curve.is_free[it.0])
         {

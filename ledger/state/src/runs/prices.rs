@@ -6,7 +6,7 @@ use crate::{Facts, State};
 use wattle_formats::derived::Fact;
 use wattle_formats::rejection::Rejection;
 use wattle_formats::spot::{SPOT_PRICES_MAX, SpotTerms};
-use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, Timestamp};
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
 use wattle_market::settlement::{ParkTerms, PointInput};
@@ -126,7 +126,7 @@ impl State {
     pub(super) fn settle_prices(&self, interval: DeliveryInterval, facts: &mut Facts) {
         let locked = self.billing.locked_range();
         let is_first = match locked {
-            Some((first, _)) => interval == first,
+            Some(month) => interval == month.first,
             None => self.runs.course().is_some_and(|course| !course.has_begun()),
         };
         if !is_first {
@@ -138,8 +138,8 @@ impl State {
             .billing
             .from()
             .map_or(last, |from| last.min(from.minus(1)));
-        let month = locked.unwrap_or((interval, last));
-        let missing = self.registry.spot().unpriced(month);
+        let month = locked.unwrap_or(IntervalRange::new(interval, last));
+        let missing = self.registry.spot().unpriced(month.into());
         let (first, intervals) = missing.fold((interval, 0), |(_, count), at| (at, count + 1));
         if intervals > 0 {
             facts.push((None, Fact::EstimatesStand { first, intervals }));
