@@ -44,9 +44,6 @@ pub(crate) struct ExportArgs {
     pub(crate) resume: Option<PathBuf>,
 }
 
-/// The first and last interval of a period.
-type Range = (DeliveryInterval, DeliveryInterval);
-
 /// States whether an export was verified.
 pub(crate) fn verification_note(is_verified: bool) -> String {
     if is_verified {
@@ -72,7 +69,10 @@ pub(crate) fn factors(name: Option<&str>) -> Result<Option<FactorSet>, Failure> 
 }
 
 /// The intervals of a local year.
-pub(crate) fn of_year(year: u32, offset: i16) -> Result<Range, Failure> {
+pub(crate) fn of_year(
+    year: u32,
+    offset: i16,
+) -> Result<(DeliveryInterval, DeliveryInterval), Failure> {
     let month = |number| of_month(LocalMonth::new(year, number)?, offset);
     match (month(1), month(12)) {
         (Some((first, _)), Some((_, last))) => Ok((first, last)),
@@ -135,7 +135,10 @@ impl Export {
     }
 
     /// What a report on this period is based on.
-    pub(crate) fn basis(&self, period: Range) -> Result<Basis, Failure> {
+    pub(crate) fn basis(
+        &self,
+        period: (DeliveryInterval, DeliveryInterval),
+    ) -> Result<Basis, Failure> {
         Ok(Basis::read(&self.directory, period, self.verification())?)
     }
 
@@ -143,8 +146,8 @@ impl Export {
     /// readings, and the basis of a report on that.
     pub(crate) fn open_with_draft(
         &self,
-        period: Range,
-    ) -> Result<(Opening<'_>, Range, Basis), Failure> {
+        period: (DeliveryInterval, DeliveryInterval),
+    ) -> Result<(Opening<'_>, (DeliveryInterval, DeliveryInterval), Basis), Failure> {
         let mut opening = Opening::read(&self.directory)?;
         let period = self
             .ledger()
@@ -186,7 +189,7 @@ impl Export {
         &self,
         year: Option<u32>,
         month: Option<Month>,
-    ) -> Result<Range, Failure> {
+    ) -> Result<(DeliveryInterval, DeliveryInterval), Failure> {
         let requested = match year {
             Some(year) => Some(of_year(year, self.offset())?),
             None => month

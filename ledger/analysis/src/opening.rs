@@ -26,8 +26,6 @@ pub struct Opening<'a> {
     missing_readings: Option<AwaitedReadings>,
 }
 
-type Period = (DeliveryInterval, DeliveryInterval);
-
 /// A draft closes no month, and its true-ups do not restate the closed ones yet.
 fn is_reported(fact: &Fact) -> bool {
     matches!(
@@ -67,7 +65,11 @@ impl<'a> Opening<'a> {
     /// Lets the reports on a period use the open months' readings, which reach the log's
     /// settlements only at the close. `state` is the verified state after the last entry. Returns
     /// the period without any end that awaits its readings.
-    pub fn add_draft(&mut self, state: &State, period @ (first, last): Period) -> Period {
+    pub fn add_draft(
+        &mut self,
+        state: &State,
+        period @ (first, last): (DeliveryInterval, DeliveryInterval),
+    ) -> (DeliveryInterval, DeliveryInterval) {
         if state.billing.from().is_none() || last < state.billing.open() {
             return period;
         }

@@ -7,7 +7,7 @@ use wattle_formats::books::{Books, ReconciliationInputs, Restatement};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, Timestamp};
 use wattle_office::records::ChangeLog;
 use wattle_ordered::Set;
 use wattle_state::State;
@@ -17,7 +17,6 @@ use super::Api;
 use super::declarations::DeclarationLog;
 use super::failure::Failure;
 use super::history::{ENTRIES_AT_ONCE, indexed};
-use super::usage::Range;
 use crate::event_loop::View;
 
 /// Folds the monthly facts of the park and of one or all participants, in ledger order.
@@ -168,7 +167,7 @@ pub(super) async fn first_entries(api: &Api) -> Result<Set<u64>, Failure> {
 pub(super) async fn restatements_of(
     api: &Api,
     only: Option<ParticipantId>,
-    period: Range,
+    period: IntervalRange,
 ) -> Result<Vec<Restatement>, Failure> {
     let open = api.ask(|view| {
         view.ledger()
@@ -178,15 +177,18 @@ pub(super) async fn restatements_of(
             .map(|course| course.month)
     });
     // Only closed months have any.
-    if open.await?.is_none_or(|open| open <= period.0) {
+    if open.await?.is_none_or(|open| open <= period.first) {
         return Ok(Vec::new());
     }
     let offset = api.genesis.body().utc_offset_minutes;
     if only.is_none() {
-        return with_park_books(api, move |books, _| books.restatements(period, offset)).await;
+        return with_park_books(api, move |books, _| {
+            books.restatements(period.into(), offset)
+        })
+        .await;
     }
     let own = fold_monthly_facts(api, only, |books: &mut Books, owner, fact| {
         books.read(owner, &fact)
     });
-    Ok(own.await?.restatements(period, offset))
+    Ok(own.await?.restatements(period.into(), offset))
 }

@@ -10,13 +10,13 @@ use super::months::invoices_of;
 use super::private::participant;
 use super::query::Parameters;
 use super::registry::shared_registry;
-use super::usage::{Range, Source};
+use super::usage::Source;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_client::api::Days;
 use wattle_formats::books::View;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_reports::invoice::Bill;
 use wattle_reports::trading;
 use wattle_reports::usage::{Period, Span, Totals};
@@ -30,13 +30,15 @@ pub(super) async fn days(
     let parameters = Parameters::parse(query.as_deref(), &["participant", "from", "to"])?;
     let participant = participant(&parameters, reader)?;
     let [from, to] = ["from", "to"].map(|name| parameters.required(name).map(DeliveryInterval));
-    Ok(Json(days_of(&api, participant, (from?, to?)).await?))
+    Ok(Json(
+        days_of(&api, participant, IntervalRange::new(from?, to?)).await?,
+    ))
 }
 
 /// Gives an issued bill the daily totals that its green share needs.
 pub(super) async fn add_days(api: &Api, bill: &mut Bill) -> Result<(), Failure> {
     if let Some(period) = bill.missing_days() {
-        bill.add_days(&days_of(api, bill.participant, period).await?);
+        bill.add_days(&days_of(api, bill.participant, period.into()).await?);
     }
     Ok(())
 }
@@ -45,8 +47,9 @@ pub(super) async fn add_days(api: &Api, bill: &mut Bill) -> Result<(), Failure> 
 pub(super) async fn days_of(
     api: &Api,
     participant: ParticipantId,
-    (from, to): Range,
+    range: IntervalRange,
 ) -> Result<Days, Failure> {
+    let (from, to) = range.into();
     let asked = api.ask(|view| {
         let state = view.ledger().state();
         (
@@ -81,7 +84,7 @@ pub(super) async fn days_of(
     };
     // An attempt that runs out of time leaves its days in the cache for the next.
     let mut totals = loop {
-        if let Some((totals, restatements)) = source.restated(Span::Month, range).await? {
+        if let Some((totals, restatements)) = source.restated(Span::Month, range.into()).await? {
             days.restatements = restatements;
             break totals;
         }

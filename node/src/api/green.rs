@@ -15,7 +15,6 @@ use super::history::{ENTRIES_AT_ONCE, Log, indexed};
 use super::private::participant;
 use super::query::Parameters;
 use super::reconciliation::accounts;
-use super::usage::Range;
 use crate::event_loop::View;
 use crate::index::LeafCursor;
 use axum::Json;
@@ -33,7 +32,7 @@ use wattle_formats::hash::Hash;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::trace::TraceTerms;
 use wattle_market::green::{GreenSums, ParkUse, PointUse, Settled};
-use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth, LocalQuarter};
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
 use wattle_market::trace::Stock;
@@ -54,7 +53,7 @@ pub struct GreenCache {
 /// One month of a year.
 #[derive(Clone)]
 pub(super) struct TracedMonth {
-    pub(super) range: Range,
+    pub(super) range: IntervalRange,
     /// Its totals, unless it awaits its readings.
     pub(super) park: Observed<ParkUse>,
 }
@@ -141,10 +140,10 @@ pub(super) async fn green(
         let (month, range) = month_of(&api, &known, wanted, &reached).await?;
         answer.reached = answer.month;
         fill(&mut answer, &known, month, range);
-        answer.restatements = restatements_of(&api, None, range).await?;
+        answer.restatements = restatements_of(&api, None, range.into()).await?;
         answer.awaited = known.awaited.clone().filter(|it| it.from <= range.1);
         let accounts = accounts(&api, answer.month..=answer.month).await?;
-        let is_known = divide(&mut answer, &accounts).is_some() && !known.is_unread(range);
+        let is_known = divide(&mut answer, &accounts).is_some() && !known.is_unread(range.into());
         answer.withheld = (!is_known).then_some(Withheld::GreenEnergy);
         answer
             .restatements
@@ -209,10 +208,13 @@ async fn traced(
 ) -> Result<TracedMonth, Failure> {
     let (reached, _) = watch::channel(known.month_before_first());
     let (month, range) = month_of(api, known, at, &reached).await?;
-    let is_read = !known.is_unread(range) && month.settled.is_some();
+    let is_read = !known.is_unread(range.into()) && month.settled.is_some();
     let is_measured = month.points.iter().all(|it| it.not_measured == 0);
     let park = Observed::new(is_read.then(|| month.park.into()), is_measured);
-    Ok(TracedMonth { range, park })
+    Ok(TracedMonth {
+        range: range.into(),
+        park,
+    })
 }
 
 async fn trace_year(
@@ -263,14 +265,15 @@ pub(crate) async fn refresh_green(api: Api) {
 
 impl GreenInputs {
     /// The interval after the last one that a month's totals include.
-    fn end_of(&self, (first, last): Range) -> DeliveryInterval {
+    fn end_of(&self, range: IntervalRange) -> DeliveryInterval {
+        let IntervalRange { first, last, .. } = range;
         let awaited = self.awaited.as_ref();
         let last = awaited.map_or(last, |it| it.end_of(first.max(self.occupied), last));
         last.next().min(self.settled)
     }
 
     /// Whether a whole month awaits its readings.
-    fn is_unread(&self, month: Range) -> bool {
+    fn is_unread(&self, month: IntervalRange) -> bool {
         self.awaited
             .as_ref()
             .is_some_and(|it| it.from < self.end_of(month))
@@ -306,7 +309,7 @@ async fn month_of(
             None => {
                 let progress = open.remove(&first).filter(|it| {
                     (it.revised, it.drafted) == (known.revised, known.drafted)
-                        && it.next <= known.end_of((first, last))
+                        && it.next <= known.end_of(IntervalRange::new(first, last))
                 });
                 let (month, progress) =
                     trace_month(api, known, first, last, &before, progress).await?;
@@ -417,7 +420,7 @@ async fn trace_month(
         begun.map_or(&unsigned, |(_, terms)| terms).rule()
     };
     let mut whole_days = None;
-    let end = known.end_of((first, last));
+    let end = known.end_of(IntervalRange::new(first, last));
     while progress.next < end {
         let day = progress.next;
         let quarter = LocalQuarter::of(day, known.offset).quarter_of_day;

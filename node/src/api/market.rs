@@ -13,7 +13,7 @@ use wattle_client::api::{
     Book, ClearedInterval, Level, OrderBooks, PriceIndex, Prices, Standing, TradedSoFar,
 };
 use wattle_formats::derived::Fact;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
 use wattle_ordered::Map;
@@ -39,13 +39,14 @@ pub(super) async fn order_books(
     let parameters = Parameters::parse(query.as_deref(), &["from", "to"])?;
     let period = range(&parameters)?;
     Ok(Json(
-        api.ask(move |view| order_books_of(view, period)).await?,
+        api.ask(move |view| order_books_of(view, period.into()))
+            .await?,
     ))
 }
 
-pub(super) fn order_books_of(view: &View, (from, to): super::usage::Range) -> OrderBooks {
+pub(super) fn order_books_of(view: &View, range: IntervalRange) -> OrderBooks {
     let offset = view.ledger().state().registry.utc_offset_minutes();
-    let books = (from.0..=to.0).map(|at| book_of(view, DeliveryInterval(at)));
+    let books = range.intervals().map(|at| book_of(view, at));
     OrderBooks::of(books, offset)
 }
 
@@ -93,13 +94,13 @@ pub(super) async fn prices(
     let parameters = Parameters::parse(query.as_deref(), &["from", "to", "draft"])?;
     let range = range(&parameters)?;
     let is_drafted = parameters.optional("draft")? == Some(true);
-    Ok(Json(cleared(&api, range, is_drafted).await?))
+    Ok(Json(cleared(&api, range.into(), is_drafted).await?))
 }
 
 /// The clearing results of a period, optionally with the draft's changes to the pool.
 pub(super) async fn cleared(
     api: &Api,
-    (from, to): super::usage::Range,
+    range: IntervalRange,
     is_drafted: bool,
 ) -> Result<Prices, Failure> {
     let draft = if is_drafted {
@@ -108,13 +109,17 @@ pub(super) async fn cleared(
         None
     };
     let find = move |view: &View| {
-        let standings = standings(view, from, to);
-        (view.index.cleared(from, to), standings, extent(view))
+        let standings = standings(view, range.first, range.last);
+        (
+            view.index.cleared(range.first, range.last),
+            standings,
+            extent(view),
+        )
     };
     api.read(find, move |(found, standings, log), _| {
         let mut intervals = indexed(found.intervals())?;
         if let Some(draft) = draft {
-            for fact in draft.facts(None, (from, to))? {
+            for fact in draft.facts(None, range.into())? {
                 adjust(&mut intervals, &fact);
             }
         }

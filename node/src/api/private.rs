@@ -7,7 +7,6 @@ use super::failure::Failure;
 use super::history::indexed;
 use super::market::range;
 use super::query::Parameters;
-use super::usage::Range;
 use crate::event_loop::View;
 use crate::index::{Index, LeafCursor};
 use axum::Json;
@@ -20,7 +19,7 @@ use wattle_formats::entry::Entry;
 use wattle_formats::export::unsealed;
 use wattle_formats::log::tiles::TILE_WIDTH;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::order::Side;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::journal::AccountId;
@@ -112,8 +111,8 @@ pub(super) async fn trades(
     let participant = participant(&parameters, reader)?;
     let range = range(&parameters)?;
     Ok(Json(match parameters.optional("lapsed")? {
-        Some(true) => lapsed_of(&api, participant, range).await?,
-        _ => trades_of(&api, participant, range).await?,
+        Some(true) => lapsed_of(&api, participant, range.into()).await?,
+        _ => trades_of(&api, participant, range.into()).await?,
     }))
 }
 
@@ -121,7 +120,7 @@ pub(super) async fn trades(
 pub(super) async fn trades_of(
     api: &Api,
     participant: ParticipantId,
-    range: Range,
+    range: IntervalRange,
 ) -> Result<Trades, Failure> {
     closed_orders(api, participant, range, Index::trades).await
 }
@@ -130,7 +129,7 @@ pub(super) async fn trades_of(
 pub(super) async fn lapsed_of(
     api: &Api,
     participant: ParticipantId,
-    range: Range,
+    range: IntervalRange,
 ) -> Result<Trades, Failure> {
     closed_orders(api, participant, range, Index::lapsed).await
 }
@@ -138,14 +137,19 @@ pub(super) async fn lapsed_of(
 async fn closed_orders(
     api: &Api,
     participant: ParticipantId,
-    (from, to): Range,
+    range: IntervalRange,
     search: fn(&Index, ParticipantId, DeliveryInterval, DeliveryInterval) -> LeafCursor,
 ) -> Result<Trades, Failure> {
-    let find = move |view: &View| (search(view.index, participant, from, to), extent(view));
+    let find = move |view: &View| {
+        (
+            search(view.index, participant, range.first, range.last),
+            extent(view),
+        )
+    };
     api.read(find, move |(found, extent), log| {
         // A bundle's one leaf stands for all its legs.
         let facts = log.facts(&indexed(found.leaves())?)?.into_iter();
-        let trades = facts.flat_map(|(leaf, fact)| legs(leaf, fact, from, to));
+        let trades = facts.flat_map(|(leaf, fact)| legs(leaf, fact, range.first, range.last));
         Ok(Trades {
             participant,
             trades: trades.collect(),

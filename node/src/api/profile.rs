@@ -13,7 +13,7 @@ use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_client::api::{LoadProfile, MeasuredInterval};
 use wattle_formats::registration::{Meter, MeterKind, ParticipantId, Point};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 use wattle_ordered::Map;
@@ -89,7 +89,9 @@ pub(super) async fn measured(
     while first <= to {
         let month = source.period(Span::Month, first);
         let last = month.last.min(source.period(Span::Day, to).last);
-        for (id, interval, energy, price) in source.measured((first, last)).await? {
+        for (id, interval, energy, price) in
+            source.measured(IntervalRange::new(first, last)).await?
+        {
             let [load, generation, stored] = energy;
             let energy = MeasuredInterval {
                 interval,

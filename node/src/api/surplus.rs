@@ -7,7 +7,7 @@ use wattle_formats::books::Booking;
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::{MeterKind, ParticipantId};
 use wattle_market::calendar::DayKind;
-use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalQuarter};
 use wattle_market::point::PointId;
 use wattle_office::records::point_of;
 use wattle_ordered::{Map, Set};
@@ -16,7 +16,6 @@ use wattle_reports::surplus::by_hour;
 use super::access::Reader;
 use super::failure::Failure;
 use super::history::indexed;
-use super::usage::Range;
 use super::{Api, draft};
 use crate::event_loop::View;
 
@@ -64,7 +63,7 @@ pub(super) async fn recent(api: &Api) -> Result<Surplus, Failure> {
     );
 
     let draft = draft::park_intervals(api).await?;
-    let plants = api.ask(move |view| plants(view, week)).await?;
+    let plants = api.ask(move |view| plants(view, week.into())).await?;
     let version = (
         [midnight, tomorrow],
         draft.as_ref().map(|it| it.energy_digest()),
@@ -119,17 +118,17 @@ pub(super) async fn recent(api: &Api) -> Result<Surplus, Failure> {
 }
 
 /// The points that had a plant at the end of a period and sell in the pool, with their holders.
-fn plants(view: &View, period: Range) -> Map<PointId, ParticipantId> {
+fn plants(view: &View, period: IntervalRange) -> Map<PointId, ParticipantId> {
     let state = view.ledger().state();
     let registry = &state.registry;
     let meters = registry.meters().iter().map(|(_, it)| it);
     let selling = meters.filter(|it| {
-        it.from <= period.1 && matches!(it.kind, MeterKind::Generation | MeterKind::Export)
+        it.from <= period.last && matches!(it.kind, MeterKind::Generation | MeterKind::Export)
     });
     let points = selling.filter_map(|it| {
         registry
             .points()
-            .get(&registry.tenancy().point_of(it, period.1))
+            .get(&registry.tenancy().point_of(it, period.last))
     });
     let pooled = points.filter(|it| {
         let known = point_of(state, it);

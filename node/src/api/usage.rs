@@ -12,7 +12,7 @@ use wattle_client::api::{MeasuredInterval, SettledLine};
 use wattle_formats::books::{EarlierMarket, Restatement};
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 use wattle_reports::usage::{Period, Settled, Span, Totals};
@@ -28,8 +28,6 @@ use crate::index::IntervalCursor;
 /// How long one request may spend on days that are not cached.
 const BUDGET: Duration = Duration::from_secs(4);
 
-pub(super) type Range = (DeliveryInterval, DeliveryInterval);
-
 /// A point's settled interval without estimates: its load, generation and storage, and its price.
 pub(super) type PointMeasurement = (PointId, DeliveryInterval, [WattHours; 3], Price);
 
@@ -43,8 +41,8 @@ pub(super) struct Source {
 
 impl Source {
     /// The settlements of a range within one day.
-    pub(super) async fn settled(&self, range: Range) -> Result<Vec<Settled>, Failure> {
-        let day = self.period(Span::Day, range.0);
+    pub(super) async fn settled(&self, range: IntervalRange) -> Result<Vec<Settled>, Failure> {
+        let day = self.period(Span::Day, range.first);
         self.read(range, move |mut reader| reader.settled(day, true))
             .await
     }
@@ -54,13 +52,16 @@ impl Source {
     pub(super) async fn totals(
         &self,
         span: Span,
-        (mut first, last): Range,
+        range: IntervalRange,
     ) -> Result<Option<Vec<Totals>>, Failure> {
+        let IntervalRange {
+            mut first, last, ..
+        } = range;
         let mut all = Vec::new();
         let mut budget = BUDGET;
         while first <= last {
             let step = self.period(if span == Span::Day { span } else { Span::Month }, first);
-            let range = (first, step.last.min(last));
+            let range = IntervalRange::new(first, step.last.min(last));
             if span == Span::Day {
                 all.extend(Totals::by_interval(&self.settled(range).await?));
             } else {
@@ -77,8 +78,11 @@ impl Source {
     }
 
     /// The measured intervals of a range within one month, as the ledger has settled them.
-    pub(super) async fn measured(&self, range: Range) -> Result<Vec<PointMeasurement>, Failure> {
-        let month = self.period(Span::Month, range.0);
+    pub(super) async fn measured(
+        &self,
+        range: IntervalRange,
+    ) -> Result<Vec<PointMeasurement>, Failure> {
+        let month = self.period(Span::Month, range.first);
         self.read(range, move |reader| reader.measured(month)).await
     }
 
@@ -86,27 +90,30 @@ impl Source {
     pub(super) async fn restated(
         &self,
         span: Span,
-        range: Range,
+        range: IntervalRange,
     ) -> Result<Option<(Vec<Totals>, Vec<Restatement>)>, Failure> {
         let Some(mut totals) = self.totals(span, range).await? else {
             return Ok(None);
         };
         // A day's share depends on the energy of its whole month.
-        let months = (
-            self.period(Span::Month, range.0).first,
-            self.period(Span::Month, range.1).last,
+        let months = IntervalRange::new(
+            self.period(Span::Month, range.first).first,
+            self.period(Span::Month, range.last).last,
         );
         let mut applied = Vec::new();
         for change in restatements_of(&self.api, Some(self.participant), months).await? {
-            if change.within(range).is_none() {
+            if change.within(range.into()).is_none() {
                 continue;
             }
             let month = self.period(Span::Month, change.first);
-            let Some(mut days) = self.totals(Span::Month, (month.first, month.last)).await? else {
+            let Some(mut days) = self
+                .totals(Span::Month, IntervalRange::new(month.first, month.last))
+                .await?
+            else {
                 return Ok(None);
             };
             for day in Totals::restate(&mut days, &change) {
-                if let Some(part) = day.within(range) {
+                if let Some(part) = day.within(range.into()) {
                     Totals::restate(&mut totals, &part);
                 }
             }
@@ -121,16 +128,18 @@ impl Source {
 
     async fn read<T: Send + 'static>(
         &self,
-        range @ (first, last): Range,
+        range: IntervalRange,
         work: impl FnOnce(Reader<'_>) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
         let source = self.clone();
         let id = self.participant;
         let find = move |view: &View| {
             (
-                view.index.settled(id, first, last),
-                view.index.cleared(first, last),
-                view.ledger().state().earlier_market(first, last),
+                view.index.settled(id, range.first, range.last),
+                view.index.cleared(range.first, range.last),
+                view.ledger()
+                    .state()
+                    .earlier_market(range.first, range.last),
             )
         };
         let read = self.api.read(find, move |(own, cleared, market), log| {
@@ -152,7 +161,7 @@ impl Source {
 
 struct Reader<'a> {
     source: Source,
-    range: Range,
+    range: IntervalRange,
     /// The interval and entry of each of the participant's facts, in order.
     own: Vec<(u64, u64)>,
     /// The cursor that fills `park` on the first cache miss.
@@ -208,7 +217,7 @@ impl Reader<'_> {
 
     /// The month's days in the range that have facts, each with its value if that is current.
     fn cached<T: DeserializeOwned>(&self, month: Period, part: Part) -> Vec<(Period, Option<T>)> {
-        let (first, last) = self.range;
+        let IntervalRange { first, last, .. } = self.range;
         let days: Vec<Period> = month
             .parts()
             .filter(|day| first <= day.last && day.first <= last)
@@ -253,7 +262,10 @@ impl Reader<'_> {
     /// Identifies everything from which a part of a day is calculated.
     fn version(&self, day: Period, part: Part) -> Hash {
         let mut numbers = self.entries(day);
-        numbers.extend([day.first.max(self.range.0).0, day.last.min(self.range.1).0]);
+        numbers.extend([
+            day.first.max(self.range.first).0,
+            day.last.min(self.range.last).0,
+        ]);
         match part {
             Part::Totals => sha256(&[
                 TOTALS_FORMAT,
@@ -299,7 +311,7 @@ impl Reader<'_> {
         facts.iter().for_each(|(_, fact)| self.market.read(fact));
         let mut all = Settled::all(facts);
         all.iter_mut().for_each(|it| it.line.correct(&self.market));
-        all.retain(|it| (self.range.0..=self.range.1).contains(&it.line.interval));
+        all.retain(|it| self.range.contains(it.line.interval));
         Ok(all)
     }
 }

@@ -41,7 +41,11 @@ pub(super) async fn collect(
         return Ok(None);
     };
     let offset = api.genesis.body().utc_offset_minutes;
-    let factors = Vec::from_iter(traced.iter().map(|it| registry.factor_over(it.range)));
+    let factors = Vec::from_iter(
+        traced
+            .iter()
+            .map(|it| registry.factor_over(it.range.into())),
+    );
     let accounts = accounts(api, LocalMonth(12 * year)..=LocalMonth(12 * year + 11)).await?;
 
     with_park_history(api, move |history, _| {
@@ -66,13 +70,13 @@ pub(super) fn month(
     recorded: i128,
     offset: i16,
 ) -> YearMonth {
-    let changes = books.restatements(traced.range, offset);
+    let changes = books.restatements(traced.range.into(), offset);
     let mut park = traced.park.value();
     park.iter_mut()
         .for_each(|it| _ = restate_park(it, &changes));
     let park = Observed::new(park, traced.park.is_measured() && changes.is_empty());
 
-    let name = LocalMonth::of(traced.range.0, offset);
+    let name = LocalMonth::of(traced.range.first, offset);
     let restated = books.restated_factor(name);
     let factor = restated.map_or(recorded, |it| it.milligrams_per_kwh.into());
     let figures = accounts.figures(name, park, Some(factor));

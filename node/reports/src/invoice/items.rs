@@ -8,7 +8,7 @@ use wattle_client::api::{BillDetails, Invoice, PointCharge, RegisteredTariff, Re
 use wattle_formats::bill::{LineKind, NoteLine, Section};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::calendar::DayKind;
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
 use wattle_market::invoice::vat_in_fen;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price, WattHours};
@@ -18,8 +18,6 @@ use crate::account::fen;
 use crate::bands::{self, Bands};
 use crate::labels::line_name;
 use crate::payment::Date;
-
-type Period = (DeliveryInterval, DeliveryInterval);
 
 /// One line of a bill or note.
 #[derive(Debug, Clone, Serialize)]
@@ -215,7 +213,7 @@ pub(super) fn of(
                 item.band = band(price, registry, participant, month).or_else(neighbors);
                 let date = |at: DeliveryInterval| Date::of(at.start(), offset);
                 item.dates = price_period(price, (registry, participant), month)
-                    .map(|(first, last)| (date(first), date(last)));
+                    .map(|it| (date(it.first), date(it.last)));
             }
             _ => {}
         }
@@ -231,7 +229,7 @@ pub(crate) fn band(
     participant: ParticipantId,
     (month, first, last): (LocalMonth, DeliveryInterval, DeliveryInterval),
 ) -> Option<u8> {
-    let used = versions((registry, participant), (first, last));
+    let used = versions((registry, participant), IntervalRange::new(first, last));
     let all = used
         .filter_map(|(row, _)| Bands::of(row, registry).by_price(month))
         .filter(|bands| bands.len() > 1);
@@ -266,35 +264,36 @@ fn price_period(
     price: Price,
     customer: (&Registry, ParticipantId),
     (month, first, last): (LocalMonth, DeliveryInterval, DeliveryInterval),
-) -> Option<Period> {
+) -> Option<IntervalRange> {
     let has_price = |row| {
         let days = DayKind::ALL
             .into_iter()
             .filter_map(|kind| bands::day(row, month, kind));
         days.flatten().any(|other| other == price)
     };
-    let periods = versions(customer, (first, last)).filter(|(row, _)| has_price(row));
+    let periods =
+        versions(customer, IntervalRange::new(first, last)).filter(|(row, _)| has_price(row));
     let period = periods
         .map(|(_, period)| period)
-        .reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))?;
+        .reduce(IntervalRange::span)?;
     let points = customer
         .0
         .points
         .iter()
         .filter(|it| it.point.participant == customer.1);
     let start = points.map(|it| it.point.from).min()?.max(first);
-    (period.0 > start || period.1 < last).then_some(period)
+    (period.first > start || period.last < last).then_some(period)
 }
 
 /// The versions of a customer's tariffs in a month, each with its part of the month.
 fn versions(
     (registry, participant): (&Registry, ParticipantId),
-    (first, last): Period,
-) -> impl Iterator<Item = (&RegisteredTariff, Period)> {
+    month: IntervalRange,
+) -> impl Iterator<Item = (&RegisteredTariff, IntervalRange)> {
     let points = registry.points.iter().map(|it| &it.point);
     let points = points.filter(|point| point.participant == participant);
     let own: BTreeSet<_> = points
-        .map(|point| registry.lease(point, last).tariff)
+        .map(|point| registry.lease(point, month.last).tariff)
         .collect();
     let rows = registry
         .tariffs
@@ -305,8 +304,9 @@ fn versions(
             .tariffs
             .iter()
             .filter(|it| it.id == row.id && it.from > row.from);
-        let end = later.map(|it| it.from.minus(1)).fold(last, Ord::min);
-        (row.from.max(first) <= end).then_some((row, (row.from.max(first), end)))
+        let end = later.map(|it| it.from.minus(1)).fold(month.last, Ord::min);
+        let own = IntervalRange::new(row.from.max(month.first), end);
+        (own.length() > 0).then_some((row, own))
     })
 }
 

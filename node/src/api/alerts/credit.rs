@@ -2,7 +2,7 @@
 
 use wattle_checks::draft::is_available;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::units::Money;
 use wattle_ordered::{Map, Set};
 use wattle_reports::alerts::Credit;
@@ -70,7 +70,7 @@ pub(super) async fn accounts(api: &Api, only: Option<ParticipantId>) -> Result<A
             // A park that issues no bills keeps no monthly totals.
             (Some(&start), None) => {
                 let from = start.max(end.minus(DeliveryInterval::PER_WEEK));
-                let days = days_of(api, id, (from, end)).await?.days;
+                let days = days_of(api, id, IntervalRange::new(from, end)).await?.days;
                 (from, Measure::Charges.value(&days.iter().sum()))
             }
         };

@@ -102,7 +102,7 @@ impl UnredactedFlows {
             let traced = traced?;
             let figures = year::month(books, &accounts, &traced, 0, offset).figures;
             let account = accounts.whole(month)?.solar.as_ref()?;
-            let changes = books.restatements(traced.range, offset);
+            let changes = books.restatements(traced.range.into(), offset);
             Some(MonthFlows::new(&figures, account, &own, &changes))
         });
         let Some(divided) = divided.await? else {

@@ -12,7 +12,7 @@ use wattle_formats::browser::Permission;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::registration::MarketMode;
 use wattle_formats::supply::SupplyContract;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::point::PointId;
 use wattle_pages::frame::Part;
 use wattle_pages::ticket::{self, Outcome};
@@ -53,10 +53,10 @@ pub(super) async fn page(
         next.plus(ORDER_HORIZON_INTERVALS),
     );
     let mut market = Market::default();
-    market.fills = trades_of(&api, participant, period).await?.trades;
+    market.fills = trades_of(&api, participant, period.into()).await?.trades;
     market
         .fills
-        .extend(lapsed_of(&api, participant, period).await?.trades);
+        .extend(lapsed_of(&api, participant, period.into()).await?.trades);
     market.ahead = points_and_prices(&api, participant, next).await?.1;
     market.auctions = api.ask(super::live::auctions).await?;
     market.surplus = crate::api::surplus::recent(&api).await?;
@@ -71,7 +71,7 @@ pub(super) async fn page(
 async fn pool_history(api: &Api, account: &Account) -> Result<PoolHistory, Failure> {
     let period = PoolHistory::period(DeliveryInterval::containing(account.now.time));
     Ok(PoolHistory::new(
-        &cleared(api, period, true).await?.intervals,
+        &cleared(api, period.into(), true).await?.intervals,
     ))
 }
 
@@ -82,7 +82,7 @@ async fn best_offer(
     pool: &PoolHistory,
 ) -> Result<Option<Offer>, Failure> {
     let next = account.now.next_open;
-    let open = (next, next.plus(ORDER_HORIZON_INTERVALS));
+    let open = IntervalRange::new(next, next.plus(ORDER_HORIZON_INTERVALS));
     let periods = api
         .ask(move |view| order_books_of(view, open))
         .await?
@@ -91,7 +91,7 @@ async fn best_offer(
         return Ok(None);
     }
 
-    let week = (next.minus(DeliveryInterval::PER_WEEK), next.minus(1));
+    let week = IntervalRange::new(next.minus(DeliveryInterval::PER_WEEK), next.minus(1));
     let tenant = TenantAccount::load(api, account.participant, None).await?;
     let recent = tenant.lines(week).await?;
     let offers = account.points.iter().filter_map(|known| {
@@ -117,8 +117,8 @@ async fn estimates(
                 let period = comparison.past_period();
                 let tenant = TenantAccount::load(api, account.participant, None).await?;
                 history = Some((
-                    tenant.lines(period).await?,
-                    cleared(api, period, true).await?,
+                    tenant.lines(period.into()).await?,
+                    cleared(api, period.into(), true).await?,
                 ));
             }
             let estimate = history

@@ -9,9 +9,8 @@ use wattle_market::units::Price;
 
 const OFFSET: i16 = 480;
 const SHOP: ParticipantId = ParticipantId(1);
-type Period = (DeliveryInterval, DeliveryInterval);
-
-const ALL_TIME: Period = (DeliveryInterval(0), DeliveryInterval(u64::MAX));
+const ALL_TIME: (DeliveryInterval, DeliveryInterval) =
+    (DeliveryInterval(0), DeliveryInterval(u64::MAX));
 
 fn month(number: u8) -> LocalMonth {
     LocalMonth::new(2027, number).unwrap()
@@ -23,7 +22,12 @@ fn day(number: u8, day: u64) -> DeliveryInterval {
         .plus((day - 1) * 96)
 }
 
-fn meter(id: u32, kind: MeterKind, is_deducted: bool, (first, last): Period) -> Fact {
+fn meter(
+    id: u32,
+    kind: MeterKind,
+    is_deducted: bool,
+    (first, last): (DeliveryInterval, DeliveryInterval),
+) -> Fact {
     BillingFact::MeterBilled(Box::new(BilledMeter {
         month: LocalMonth::of(first, OFFSET),
         point: PointId(1 + u32::from(is_deducted)),
@@ -46,7 +50,7 @@ fn meter(id: u32, kind: MeterKind, is_deducted: bool, (first, last): Period) -> 
     .into()
 }
 
-fn whole(number: u8) -> Period {
+fn whole(number: u8) -> (DeliveryInterval, DeliveryInterval) {
     IntervalRange::of_month(month(number), OFFSET).into()
 }
 
@@ -110,7 +114,7 @@ fn first_and_last_intervals_of_each_month_match_the_calendar() {
         .map(LocalMonth)
         .zip([480, 345, -720].into_iter().cycle())
     {
-        let (first, last) = Period::from(IntervalRange::of_month(month, offset));
+        let (first, last) = IntervalRange::of_month(month, offset).into();
         let months =
             [first.minus(1), first, last, last.next()].map(|at| LocalMonth::of(at, offset).0);
         assert_eq!(months, [month.0 - 1, month.0, month.0, month.0 + 1]);

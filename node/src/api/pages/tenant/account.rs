@@ -2,7 +2,7 @@
 
 use wattle_client::api::{Draft, Invoice, RegisteredPoint, Registry, SettledLine};
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_office::Park;
 use wattle_office::plan::documents::BillSource;
 use wattle_pages::frame::Content;
@@ -22,7 +22,7 @@ use crate::api::failure::Failure;
 use crate::api::months::invoices_of;
 use crate::api::private::balance_of;
 use crate::api::registry::registry_of;
-use crate::api::usage::{Range, Source};
+use crate::api::usage::Source;
 
 pub(in crate::api::pages) struct Account {
     pub(super) source: Source,
@@ -83,13 +83,16 @@ impl Account {
     /// The settled lines of a period, with the draft's changes.
     pub(in crate::api::pages) async fn lines(
         &self,
-        (mut first, last): Range,
+        range: IntervalRange,
     ) -> Result<Vec<SettledLine>, Failure> {
+        let IntervalRange {
+            mut first, last, ..
+        } = range;
         let offset = self.source.api.genesis.body().utc_offset_minutes;
         let mut lines = Vec::new();
         while first <= last.min(self.settled) {
             let end = Period::of(Span::Day, first, offset).last.min(last);
-            let day = self.source.settled((first, end)).await?;
+            let day = self.source.settled(IntervalRange::new(first, end)).await?;
             lines.extend(day.into_iter().map(|it| it.line));
             first = end.next();
         }
@@ -125,12 +128,12 @@ impl Account {
     }
 
     /// The settled part of the tenancy. It ends before it starts if there is none.
-    pub(super) fn tenancy(&self) -> Range {
+    pub(super) fn tenancy(&self) -> IntervalRange {
         let first = self.points().map(|it| it.point.from).min();
         let ends = self
             .points()
             .map(|it| it.until.map_or(self.settled, |until| until.minus(1)));
-        (
+        IntervalRange::new(
             first.unwrap_or(self.settled.next()),
             ends.max().unwrap_or(self.settled).min(self.settled),
         )
@@ -138,7 +141,7 @@ impl Account {
 
     /// The latest period that can have data.
     pub(super) fn latest(&self, span: Span) -> Period {
-        self.source.period(span, self.tenancy().1)
+        self.source.period(span, self.tenancy().last)
     }
 
     pub(super) fn stage(&self, period: Period) -> Stage {
@@ -171,8 +174,8 @@ impl Account {
 
     /// A period compared with the one before it. `None` if its totals are not ready.
     pub(super) async fn usage(&self, period: Period) -> Result<Option<Usage>, Failure> {
-        let range = (
-            period.previous().first.max(self.tenancy().0),
+        let range = IntervalRange::new(
+            period.previous().first.max(self.tenancy().first),
             period.last.min(self.settled),
         );
         Ok(self
@@ -181,7 +184,7 @@ impl Account {
             .await?
             .map(|(mut totals, _)| {
                 // A backdated move-out leaves empty settlements behind.
-                let (_, end) = self.tenancy();
+                let end = self.tenancy().last;
                 totals.retain(|it| it.day.first <= end || !it.charges.is_empty());
                 let offset = self.source.api.genesis.body().utc_offset_minutes;
                 trading::assess(
@@ -212,7 +215,10 @@ impl Account {
         let mut lines = source.needs_lines().then(Vec::new);
         if let Some(lines) = &mut lines {
             for day in month.parts() {
-                let settled = self.source.settled((day.first, day.last)).await?;
+                let settled = self
+                    .source
+                    .settled(IntervalRange::new(day.first, day.last))
+                    .await?;
                 lines.extend(settled.into_iter().map(|it| it.line));
             }
         }

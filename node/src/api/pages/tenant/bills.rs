@@ -2,6 +2,7 @@
 
 use axum::extract::{Path, Query, State};
 use axum::response::Response;
+use wattle_market::interval::IntervalRange;
 use wattle_pages::dispute::with_disputes;
 use wattle_pages::frame::Part;
 use wattle_pages::tenant::Links;
@@ -79,7 +80,7 @@ pub(in crate::api::pages) async fn page(
             let day = options.day.map(|day| period(&api, &day)).transpose()?;
             let shown = day.map_or(month, |day| day.within(Span::Day));
             let (first, last) = bill.intervals(&account.registry);
-            let range = (first.max(shown.first), last.min(shown.last));
+            let range = IntervalRange::new(first.max(shown.first), last.min(shown.last));
             let Some(totals) = account.source.totals(shown.span, range).await? else {
                 return Ok(loading_page(&api, &asked));
             };
@@ -108,7 +109,7 @@ pub(in crate::api::pages) async fn page(
 pub(in crate::api::pages) async fn all(account: &Account) -> Result<Bills<'_>, Failure> {
     let summary = account.summary().await?;
     let months = overview::months(&account.customer, account.draft.as_ref(), account.today);
-    let (first, last) = account.tenancy();
+    let (first, last) = account.tenancy().into();
     let start = (first <= last).then(|| account.source.period(Span::Month, first));
     let tenancy = std::iter::successors(start, |month| (month.last < last).then(|| month.next()));
     Ok(Bills {

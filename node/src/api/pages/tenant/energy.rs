@@ -3,7 +3,7 @@
 use axum::extract::{Path, Query, State};
 use axum::response::Response;
 use wattle_client::api::SettledLine;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_pages::explained::{Billing, Explained, Point, Registers, with_billing};
 use wattle_pages::frame::Part;
 use wattle_pages::tenant::energy::{Energy, energy};
@@ -67,7 +67,7 @@ pub(in crate::api::pages) async fn page(
         .into_iter()
         .find(|it| it.month == period.month());
     let page = Energy {
-        available: account.tenancy(),
+        available: account.tenancy().into(),
         stage,
         is_price_estimated: stage != Stage::Final
             && (spot.is_some_and(|it| it.at(period.last).is_some())
@@ -116,14 +116,20 @@ pub(in crate::api::pages) async fn interval(
     if account.is_itemized(interval) {
         billing.bill = account.bill(day.within(Span::Month)).await?;
     }
-    let trades = trades_of(&api, id, (interval, interval)).await?.trades;
+    let trades = trades_of(&api, id, IntervalRange::new(interval, interval))
+        .await?
+        .trades;
     let mut page = Explained {
         participant: id,
         interval,
         points: Vec::new(),
         utc_offset_minutes: offset,
     };
-    for settled in account.source.settled((interval, interval)).await? {
+    for settled in account
+        .source
+        .settled(IntervalRange::new(interval, interval))
+        .await?
+    {
         let line = settled.line;
         billing.deliveries.insert(line.point, settled.deliveries);
         let trades = trades

@@ -25,7 +25,7 @@ pub(super) async fn load(
         return Ok(None);
     }
     let api = &account.source.api;
-    let (first, last) = account.tenancy();
+    let (first, last) = account.tenancy().into();
     let at = last.max(first);
     let points = Vec::from_iter(account.points().map(|it| it.point.id));
     let readings = api.ask(move |view| last_readings(view.ledger().state(), &points, at));
