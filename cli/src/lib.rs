@@ -4,7 +4,7 @@
 //! - `command_line`: the top-level commands, their help and their dispatch.
 //! - `tenant`, `office`, `operator` and `regulator`: one module for each command group, with its
 //!   arguments. No group imports another.
-//! - `client`: what the groups share, such as settings, keys, signing, confirmation and output.
+//! - `shared`: what the groups share, such as settings, keys, signing, confirmation and output.
 //!
 //! # Exit codes
 //! 0 success, 1 failure, 2 invalid usage, 4 rejected by a ledger rule, 5 verification failed, 6 no
@@ -18,15 +18,15 @@
 /// Prints a line on standard error, wrapped between words if that is a terminal.
 macro_rules! inform {
     ($($argument:tt)+) => {
-        $crate::client::messages::print(format!($($argument)+))
+        $crate::shared::terminal::messages::print(format!($($argument)+))
     };
 }
 
-mod client;
 mod command_line;
 mod office;
 mod operator;
 mod regulator;
+mod shared;
 mod tenant;
 
 use std::ffi::OsString;
@@ -37,10 +37,10 @@ use std::sync::OnceLock;
 use wattle_client::system;
 use wattle_words::language::{self, Language};
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::settings::Settings;
 use crate::command_line::{Args, dispatch, expansion};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 static VERSION: OnceLock<&str> = OnceLock::new();
 
@@ -157,7 +157,7 @@ fn run(args: &Args) -> Result<(), Failure> {
 fn run_into(args: &Args, settings: &Settings, writer: impl Write) -> Result<(), Failure> {
     let mut output = Output::new(args.global.json, writer).verbose(args.global.verbose);
     let result = dispatch::run(args.command.as_ref(), settings, &mut output);
-    client::review::derived::after_command(settings);
+    shared::changes::review::derived::after_command(settings);
     let returned = settings.return_files_to_owner();
     result.and(returned)?;
     output.finish()

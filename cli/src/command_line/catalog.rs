@@ -8,8 +8,8 @@ use wattle_words::language::translated;
 use wattle_words::terminal::paragraph;
 
 use super::help::{descendants, settings, successor, summary, tree};
-use crate::client::failure::Failure;
-use crate::client::output::Output;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// The topic that lists global options instead of commands.
 const OPTIONS: &str = "options";

@@ -12,9 +12,9 @@ use tr::tr;
 use wattle_client::system;
 use wattle_formats::saved_text;
 
-use crate::client::failure::Failure;
-use crate::client::folder;
-use crate::client::settings::Settings;
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
 
 const ID: &str = "report_file";
 /// This much of an existing file is examined before it is replaced.

@@ -21,11 +21,11 @@ use wattle_reports::labels::extent_text;
 use wattle_verdict::corrections;
 use wattle_words::document::{Block, Document};
 
-use crate::client::billing_rules::{reader, rules};
-use crate::client::failure::Failure;
-use crate::client::output::{Output, PageFormat};
-use crate::client::park::{Park, TENANT_KEY, WhoArgs};
-use crate::client::settings::Settings;
+use crate::shared::changes::billing_rules::{reader, rules};
+use crate::shared::client::park::{Park, TENANT_KEY, WhoArgs};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::{Output, PageFormat};
 use args::{BillingCommand, ContractCommand};
 
 pub(crate) fn run(
@@ -74,7 +74,7 @@ pub(crate) fn run(
             let (key, mut plan) = match (*month, *answer) {
                 (Some(month), _) => (park.key(TENANT_KEY)?, dispute::file(month, *note, reason)?),
                 (None, entry) => {
-                    let key = park.key(crate::client::park::TREASURER_KEY)?;
+                    let key = park.key(crate::shared::client::park::TREASURER_KEY)?;
                     let all = park.private_client(key.clone()).disputes(None)?.disputes;
                     (
                         key,

@@ -1,6 +1,6 @@
 //! `wattle browser-key …`: lists and revokes the keys of phones and office browsers.
 
-use crate::client::output::SHORT_DIGITS;
+use crate::shared::terminal::output::SHORT_DIGITS;
 use clap::{ArgGroup, Args, Subcommand};
 use tr::tr;
 use wattle_checks::participant::ParticipantLabel;
@@ -15,12 +15,12 @@ use wattle_words::table::Table;
 use wattle_words::text::printable;
 use wattle_words::{moment, shown};
 
-use crate::client::failure::Failure;
-use crate::client::output::{Output, short};
-use crate::client::park::{Park, REGISTRAR_KEY, TENANT_KEY, TREASURER_KEY};
-use crate::client::participant;
-use crate::client::records::explain_missing_route;
-use crate::client::settings::Settings;
+use crate::shared::arguments::participant;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, TENANT_KEY, TREASURER_KEY};
+use crate::shared::client::records::explain_missing_route;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::{Output, short};
 
 /// `wattle browser-key …`.
 #[derive(Debug, Subcommand)]

@@ -18,12 +18,14 @@ use wattle_words::shown::{self, fixed};
 use wattle_words::terminal::line;
 use wattle_words::text::printable;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY, TENANT_KEY, TREASURER_KEY};
-use crate::client::qr::write_qr;
-use crate::client::settings::Settings;
-use crate::client::{participant, question, review};
+use crate::shared::arguments::participant;
+use crate::shared::changes::review;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, TENANT_KEY, TREASURER_KEY};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::qr::write_qr;
+use crate::shared::terminal::question;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct InviteArgs {
@@ -79,7 +81,7 @@ pub(crate) fn run(
         ));
     }
     if args.office && !args.cancel {
-        crate::client::authority::expiring::renew(settings);
+        crate::shared::machines::authority::expiring::renew(settings);
     }
     let park = Park::open(settings)?;
     let keys = if args.reader {

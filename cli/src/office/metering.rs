@@ -13,16 +13,16 @@ use wattle_client::api::{GatewayMeter, Registry};
 use wattle_market::point::PointId;
 use wattle_office::plan::{adoption, demand};
 
-use crate::client::billing_rules::rules;
-use crate::client::failure::Failure;
-use crate::client::folder;
-use crate::client::meter_setup::{amend, install};
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::records::with_records;
-use crate::client::replacement::{AvailableKeys, enter_again};
-use crate::client::review::{self, Consent, Gate};
-use crate::client::settings::Settings;
+use crate::shared::changes::billing_rules::rules;
+use crate::shared::changes::meter_setup::{amend, install};
+use crate::shared::changes::replacement::{AvailableKeys, enter_again};
+use crate::shared::changes::review::{self, Consent, Gate};
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::client::records::with_records;
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 use args::{DemandArgs, MeteringCommand};
 
 pub(crate) fn run(

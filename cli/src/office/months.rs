@@ -18,10 +18,10 @@ use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 use wattle_words::{shown, view};
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::settings::Settings;
+use crate::shared::client::park::Park;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// `wattle months`.
 #[derive(Debug, clap::Args)]

@@ -26,13 +26,15 @@ use wattle_office::review::{self, Effect, Impact, Reviewed};
 use wattle_words::shown;
 use wattle_words::text::printable;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::{Output, short};
-use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::client::records::NodeRecords;
-use crate::client::review::{Gate, derived};
-use crate::client::settings::Settings;
-use crate::client::{accounts, question, replacement};
+use crate::shared::changes::replacement;
+use crate::shared::changes::review::{Gate, derived};
+use crate::shared::client::accounts;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::shared::client::records::NodeRecords;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, short};
+use crate::shared::terminal::question;
 
 /// `wattle sign`.
 #[derive(Debug, Args)]

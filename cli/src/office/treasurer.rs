@@ -19,14 +19,14 @@ use wattle_office::plan::{Plan, credit, payment, payout};
 use wattle_words::shown;
 use wattle_words::text::printable;
 
-use crate::client::accounts;
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, TREASURER_KEY};
-use crate::client::participant;
-use crate::client::records::with_records;
-use crate::client::review::{self, Consent, Gate};
-use crate::client::settings::Settings;
+use crate::shared::arguments::participant;
+use crate::shared::changes::review::{self, Consent, Gate};
+use crate::shared::client::accounts;
+use crate::shared::client::park::{Park, TREASURER_KEY};
+use crate::shared::client::records::with_records;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 use args::{BillCommand, DefaultCommand, TreasurerCommand, TreasurerMonthCommand};
 use transfer::Treasury;
 

@@ -24,12 +24,13 @@ use wattle_words::language::translated;
 use wattle_words::terminal::{padded, paragraph};
 use wattle_words::text::printable;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park;
-use crate::client::settings::Settings;
-use crate::client::trust::{GENESIS_FILE, read_genesis};
-use crate::client::{addresses, exposed_keys};
+use crate::shared::client::addresses;
+use crate::shared::client::park;
+use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
+use crate::shared::files::settings::Settings;
+use crate::shared::machines::exposed_keys;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// The width of the column that holds a check's result.
 const LEVEL_COLUMNS: usize = 9;

@@ -9,7 +9,7 @@ use std::process::Command;
 use tr::tr;
 use wattle_words::language::{self, Language};
 
-use crate::client::failure::{Exit, Failure};
+use crate::shared::terminal::failure::{Exit, Failure};
 
 const PROGRAM: &str = "wattle-gateway";
 

@@ -12,9 +12,9 @@ mod time;
 
 use wattle_formats::nodes::NodeStanding;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::settings::Settings;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 use args::NodeCommand;
 
 pub(crate) fn run(

@@ -4,9 +4,9 @@ pub(crate) mod args;
 mod init;
 mod list;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::settings::Settings;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 use args::ParkCommand;
 
 pub(crate) fn run(

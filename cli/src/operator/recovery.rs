@@ -21,12 +21,13 @@ use wattle_market::interval::Timestamp;
 use wattle_market::units::Money;
 use wattle_words::terminal::line;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::client::restore::nodes_too_old;
-use crate::client::settings::Settings;
-use crate::client::{folder, participant, secret};
+use crate::shared::arguments::participant;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::shared::client::restore::nodes_too_old;
+use crate::shared::files::settings::Settings;
+use crate::shared::files::{folder, secret};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 use args::{Office, RecoveryCommand, RequestArgs, SignerArgs};
 
 /// A request in a file.
@@ -49,7 +50,7 @@ pub(crate) fn run(
         if path.exists() {
             secret::read_key(settings, path)
         } else {
-            crate::client::secret::make(settings, path, no_passphrase)
+            crate::shared::files::secret::make(settings, path, no_passphrase)
         }
     };
     match command {

@@ -26,18 +26,20 @@ use wattle_office::plan::prices::{Prices, name_bands};
 use wattle_office::plan::{Plan, plant_terms};
 use wattle_words::shown;
 
-use crate::client::declaration;
-use crate::client::failure::Failure;
-use crate::client::meter_setup::{self};
-use crate::client::output::Output;
-use crate::client::park::{self, Park, REGISTRAR_KEY};
-use crate::client::review::Consent;
-use crate::client::review::{self, Gate, ReviewArgs};
-use crate::client::rule_sets::RulesArg;
-use crate::client::settings::Settings;
-use crate::client::tariff_file::{NewTariff, tariff_prices};
-use crate::client::{export_price, participant, published};
 use crate::operator::registrar::rules::args::ReadingCommand;
+use crate::shared::arguments::declaration;
+use crate::shared::arguments::participant;
+use crate::shared::arguments::rule_sets::RulesArg;
+use crate::shared::changes::export_price;
+use crate::shared::changes::meter_setup::{self};
+use crate::shared::changes::review::Consent;
+use crate::shared::changes::review::{self, Gate, ReviewArgs};
+use crate::shared::client::park::{self, Park, REGISTRAR_KEY};
+use crate::shared::files::published;
+use crate::shared::files::settings::Settings;
+use crate::shared::files::tariff_file::{NewTariff, tariff_prices};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 use args::{
     CalendarArgs, KeyRegistryCommand, ParticipantArgs, PointArgs, RegistrarCommand, RoleArg,
     TariffCommand, TariffSetArgs, TermsCommand,

@@ -39,11 +39,11 @@ use tr::tr;
 use wattle_words::terminal::paragraph;
 use wattle_words::text::one_line;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::progress::Progress;
-use crate::client::review;
-use crate::client::settings::Settings;
+use crate::shared::changes::review;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::progress::Progress;
 use accounts::Accounts;
 use appraisal::InvestmentScenario;
 use args::StudyArgs;

@@ -6,12 +6,12 @@ pub(crate) mod green;
 use wattle_analysis::green_use::GreenUse;
 use wattle_verdict::reports::carbon::Carbon;
 
-use crate::client::declaration;
-use crate::client::export::{Export, factors, nothing_settled};
-use crate::client::failure::Failure;
-use crate::client::output::{Output, ReportFormat};
-use crate::client::park::{Park, TENANT_KEY};
-use crate::client::settings::Settings;
+use crate::shared::arguments::declaration;
+use crate::shared::client::park::{Park, TENANT_KEY};
+use crate::shared::exports::export::{Export, factors, nothing_settled};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::{Output, ReportFormat};
 use args::CarbonCommand;
 use green::own;
 

@@ -7,10 +7,10 @@ use wattle_client::follow::{FollowError, PollOutcome, poll};
 use wattle_reports::labels::extent_text;
 use wattle_words::table::Table;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::{Park, TENANT_KEY};
-use crate::client::settings::Settings;
+use crate::shared::client::park::{Park, TENANT_KEY};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// `wattle checkpoint …`.
 #[derive(Debug, Subcommand)]

@@ -18,13 +18,13 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::line;
 
-use crate::client::evidence::{print_verdict, proves_nothing};
-use crate::client::failure::{Exit, Failure};
-use crate::client::folder;
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY};
-use crate::client::settings::Settings;
-use crate::client::verified::read_policy;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY};
+use crate::shared::exports::evidence::{print_verdict, proves_nothing};
+use crate::shared::exports::verified::read_policy;
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// `wattle evidence …`.
 #[derive(Debug, Subcommand)]
@@ -192,7 +192,7 @@ fn fetch(
 }
 
 fn extract(folder: &Path, entry: u64, out: &Path, output: &mut Output<'_>) -> Result<(), Failure> {
-    let directory = crate::client::verified::open(folder, [])?;
+    let directory = crate::shared::exports::verified::open(folder, [])?;
     let file = evidence_at(&directory, entry).map_err(Failure::from)?;
     let file = file.ok_or_else(|| {
         Failure::usage(

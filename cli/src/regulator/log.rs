@@ -11,9 +11,9 @@ mod verifier;
 pub(crate) mod verify;
 mod view;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::settings::Settings;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 use args::LogCommand;
 
 pub(crate) fn run(

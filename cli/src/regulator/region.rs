@@ -24,11 +24,12 @@ use wattle_words::shown;
 use wattle_words::terminal::line;
 use zeroize::Zeroizing;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::REGULATOR_KEY;
-use crate::client::settings::Settings;
-use crate::client::{folder, secret, verified};
+use crate::shared::client::park::REGULATOR_KEY;
+use crate::shared::exports::verified;
+use crate::shared::files::settings::Settings;
+use crate::shared::files::{folder, secret};
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 use args::{RegionArgs, RegionCommand, SelectionArgs, StatusArgs, SyncArgs};
 
 /// Marks a child process, which has its parent's arguments and runs one park's job.

@@ -6,11 +6,11 @@ use wattle_analysis::surveillance::surveillance;
 use wattle_verdict::reports::OPEN_END;
 use wattle_verdict::reports::surveillance::MarketReport;
 
-use crate::client::export::{Export, ExportArgs};
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::{Output, PageFormat};
-use crate::client::time_argument::{Moment, Month};
-use crate::client::verified::progress;
+use crate::shared::arguments::time_argument::{Moment, Month};
+use crate::shared::exports::export::{Export, ExportArgs};
+use crate::shared::exports::verified::progress;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, PageFormat};
 
 /// `wattle surveillance`.
 #[derive(Debug, ClapArgs)]

@@ -13,12 +13,12 @@ use wattle_words::language::translated;
 use wattle_words::table::Table;
 use wattle_words::{amount, shown};
 
-use crate::client::export::{Export, ExportArgs, nothing_settled};
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::{Output, PageFormat};
-use crate::client::time_argument::{Moment, Month};
-use crate::client::verified::progress;
-use crate::client::{published, tariff_file};
+use crate::shared::arguments::time_argument::{Moment, Month};
+use crate::shared::exports::export::{Export, ExportArgs, nothing_settled};
+use crate::shared::exports::verified::progress;
+use crate::shared::files::{published, tariff_file};
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, PageFormat};
 
 /// `wattle what-if`.
 #[derive(Debug, ClapArgs)]

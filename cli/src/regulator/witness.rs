@@ -21,10 +21,11 @@ use wattle_witness::reload;
 use wattle_witness::server::Server;
 use wattle_words::table::Table;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::settings::Settings;
-use crate::client::{folder, secret, trust};
+use crate::shared::client::trust;
+use crate::shared::files::settings::Settings;
+use crate::shared::files::{folder, secret};
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 use args::WitnessCommand;
 
 /// The key that cosigns.
@@ -163,7 +164,7 @@ fn init(
 /// Reads a policy, which must cover exactly one log. Returns that log's origin and the policy's
 /// text.
 fn read_policy(path: &Path) -> Result<(String, String), Failure> {
-    let policy = crate::client::verified::read_policy(path)?;
+    let policy = crate::shared::exports::verified::read_policy(path)?;
     match origin_of(&policy) {
         Some(origin) => Ok((origin.to_owned(), Policy::to_string(&policy))),
         None => Err(Failure::usage(

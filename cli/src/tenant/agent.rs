@@ -19,9 +19,9 @@ mod weather;
 
 use tr::tr;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::settings::Settings;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 use args::AgentCommand;
 
 pub(crate) fn run(

@@ -9,12 +9,13 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::LocalMonth;
 use wattle_reports::offline::LoggedAccounts;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::leaves::Leaves;
-use crate::client::output::{Output, ReportFormat};
-use crate::client::park::{Park, WhoArgs};
-use crate::client::settings::Settings;
-use crate::client::{accounts, participant};
+use crate::shared::arguments::participant;
+use crate::shared::client::accounts;
+use crate::shared::client::park::{Park, WhoArgs};
+use crate::shared::exports::leaves::Leaves;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, ReportFormat};
 
 /// `wattle invoice`.
 #[derive(Debug, ClapArgs)]

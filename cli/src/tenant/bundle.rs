@@ -19,15 +19,15 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::line;
 
-use crate::client::failure::Failure;
-use crate::client::order_name::short;
-use crate::client::output::Output;
-use crate::client::park::{Park, RangeArgs, TENANT_KEY};
-use crate::client::point::own_point;
-use crate::client::review::Consent;
-use crate::client::review::Gate;
-use crate::client::review::order_key;
-use crate::client::settings::Settings;
+use crate::shared::arguments::order_name::short;
+use crate::shared::arguments::point::own_point;
+use crate::shared::changes::review::Consent;
+use crate::shared::changes::review::Gate;
+use crate::shared::changes::review::order_key;
+use crate::shared::client::park::{Park, RangeArgs, TENANT_KEY};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 use args::{BundleCommand, BundlePlaceArgs};
 
 pub(crate) fn run(

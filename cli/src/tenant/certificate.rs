@@ -13,12 +13,12 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, TENANT_KEY, WhoArgs};
-use crate::client::participant;
-use crate::client::point::own_point;
-use crate::client::settings::Settings;
+use crate::shared::arguments::participant;
+use crate::shared::arguments::point::own_point;
+use crate::shared::client::park::{Park, TENANT_KEY, WhoArgs};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 use args::{CertificateCommand, CertificateListArgs};
 
 pub(crate) fn run(

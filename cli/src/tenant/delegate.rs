@@ -16,13 +16,13 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::line;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, TENANT_KEY};
-use crate::client::point::own_point;
-use crate::client::secret;
-use crate::client::settings::Settings;
-use crate::client::time_argument::Moment;
+use crate::shared::arguments::point::own_point;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::client::park::{Park, TENANT_KEY};
+use crate::shared::files::secret;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// `wattle delegate …`.
 #[derive(Debug, Subcommand)]

@@ -21,12 +21,12 @@ use wattle_words::document::Block;
 use wattle_words::shown;
 use wattle_words::terminal::paragraph;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::meter_file;
-use crate::client::output::{Output, PageFormat};
-use crate::client::park::{Park, REGISTRAR_KEY, WhoArgs};
-use crate::client::point::point_of;
-use crate::client::settings::Settings;
+use crate::shared::arguments::point::point_of;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, WhoArgs};
+use crate::shared::files::meter_file;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, PageFormat};
 use args::{EfficiencyCommand, EfficiencyRecordArgs, EfficiencyReportArgs, EfficiencyTestArgs};
 
 /// A point's first report reads its history from disk, which may take the node's full time limit.

@@ -10,11 +10,11 @@ use wattle_formats::event::{Action, rotation_message};
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::registration::{MeterId, Role};
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, TENANT_KEY, meter_key};
-use crate::client::secret::{self, make};
-use crate::client::settings::Settings;
+use crate::shared::client::park::{Park, TENANT_KEY, meter_key};
+use crate::shared::files::secret::{self, make};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// `wattle key …`.
 #[derive(Debug, Subcommand)]

@@ -23,17 +23,17 @@ use wattle_words::moment::minute_text;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
-use crate::client::failure::Failure;
-use crate::client::market::pool_history;
-use crate::client::order_name::short;
-use crate::client::output::Output;
-use crate::client::park::{Park, RecordedEvent, TENANT_KEY, WhoArgs};
-use crate::client::point::own_point;
-use crate::client::review::Consent;
-use crate::client::review::Gate;
-use crate::client::review::order_key;
-use crate::client::settings::Settings;
-use crate::client::trade_table::{self, side_text};
+use crate::shared::arguments::order_name::short;
+use crate::shared::arguments::point::own_point;
+use crate::shared::changes::review::Consent;
+use crate::shared::changes::review::Gate;
+use crate::shared::changes::review::order_key;
+use crate::shared::client::market::pool_history;
+use crate::shared::client::park::{Park, RecordedEvent, TENANT_KEY, WhoArgs};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::trade_table::{self, side_text};
 use args::{CancelArgs, Limit, OrderCommand, OrderOptions, PlaceArgs, SideArg, TradeArgs};
 
 pub(crate) fn run(

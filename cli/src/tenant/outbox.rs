@@ -11,12 +11,12 @@ use wattle_formats::rejection::Rejection;
 use wattle_words::language::translated;
 use wattle_words::table::Table;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{self, Park};
-use crate::client::restore::replay;
-use crate::client::settings::Settings;
-use crate::client::stage::outcome_stage;
+use crate::shared::client::park::{self, Park};
+use crate::shared::client::restore::replay;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::stage::outcome_stage;
 
 /// `wattle outbox …`.
 #[derive(Debug, Subcommand)]

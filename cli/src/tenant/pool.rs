@@ -4,9 +4,9 @@ pub(crate) mod args;
 mod change;
 mod show;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::settings::Settings;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 use args::PoolCommand;
 
 pub(crate) fn run(

@@ -24,12 +24,13 @@ use wattle_words::language::translated;
 use wattle_words::table::Table;
 use wattle_words::terminal::line;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::settings::Settings;
-use crate::client::trust::{GENESIS_FILE, read_genesis};
-use crate::client::{folder, receipts};
+use crate::shared::client::park::Park;
+use crate::shared::client::receipts;
+use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 use args::ReceiptCommand;
 
 pub(crate) fn run(

@@ -12,11 +12,11 @@ use wattle_office::Period;
 use wattle_reports::estimates::Estimates;
 use wattle_reports::statement::{Account, moved};
 
-use crate::client::accounts::{await_draft, current_lines, statements};
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::{Output, ReportFormat};
-use crate::client::park::{Park, parts};
-use crate::client::settings::Settings;
+use crate::shared::client::accounts::{await_draft, current_lines, statements};
+use crate::shared::client::park::{Park, parts};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, ReportFormat};
 use args::{StatementArgs, StatementCommand};
 
 /// How often to read a statement again if the balance changed meanwhile.

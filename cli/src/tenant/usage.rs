@@ -4,12 +4,12 @@ use clap::Args as ClapArgs;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_reports::daily::Daily;
 
-use crate::client::accounts;
-use crate::client::failure::Failure;
-use crate::client::output::{Output, ReportFormat};
-use crate::client::park::{Park, PeriodArgs, WhoArgs};
-use crate::client::settings::Settings;
-use crate::client::time_argument::{Moment, Month};
+use crate::shared::arguments::time_argument::{Moment, Month};
+use crate::shared::client::accounts;
+use crate::shared::client::park::{Park, PeriodArgs, WhoArgs};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::{Output, ReportFormat};
 
 /// `wattle days`.
 #[derive(Debug, ClapArgs)]

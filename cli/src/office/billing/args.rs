@@ -9,11 +9,11 @@ use wattle_market::units::{Money, Price, WattHours};
 use wattle_office::plan::tenants::ReadMode;
 use wattle_words::amount::{self, percent};
 
-use crate::client::output::{PageFormat, ReportFormat};
-use crate::client::park::WhoArgs;
-use crate::client::review::Consent;
-use crate::client::review::ReviewArgs;
-use crate::client::time_argument::Moment;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::changes::review::Consent;
+use crate::shared::changes::review::ReviewArgs;
+use crate::shared::client::park::WhoArgs;
+use crate::shared::terminal::output::{PageFormat, ReportFormat};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum BillingCommand {

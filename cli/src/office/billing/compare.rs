@@ -15,10 +15,12 @@ use wattle_reports::account::Customer;
 use wattle_reports::comparison::{ComparedFigures, Comparison};
 use wattle_words::amount;
 
-use crate::client::failure::Failure;
-use crate::client::records::NodeRecords;
-use crate::client::settings::Settings;
-use crate::client::{accounts, layout, participant, values};
+use crate::shared::arguments::{participant, values};
+use crate::shared::client::accounts;
+use crate::shared::client::records::NodeRecords;
+use crate::shared::files::layout;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
 
 const FIELDS: [Field; 5] = [
     Field {
@@ -95,7 +97,7 @@ pub(super) fn run(
 
 /// Runs a comparison with records that can try the month's shared energy on a copy of the ledger.
 pub(super) fn with_trials<T>(
-    park: &crate::client::park::Park<'_>,
+    park: &crate::shared::client::park::Park<'_>,
     registry: &Registry,
     compare: impl FnOnce(&mut dyn Records) -> T,
 ) -> Result<T, Failure> {

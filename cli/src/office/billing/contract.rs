@@ -16,15 +16,15 @@ use wattle_reports::contracts;
 use wattle_reports::contracts::comparison::Comparison;
 
 use super::args::{ContractCommand, OfferArgs};
-use crate::client::accounts;
-use crate::client::billing_rules::{reader, rules};
-use crate::client::failure::Failure;
-use crate::client::market::pool_history;
-use crate::client::output::{Output, PageFormat};
-use crate::client::park::{Park, REGISTRAR_KEY, TENANT_KEY};
-use crate::client::participant;
-use crate::client::review;
-use crate::client::review::Gate;
+use crate::shared::arguments::participant;
+use crate::shared::changes::billing_rules::{reader, rules};
+use crate::shared::changes::review;
+use crate::shared::changes::review::Gate;
+use crate::shared::client::accounts;
+use crate::shared::client::market::pool_history;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, TENANT_KEY};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::{Output, PageFormat};
 
 /// The default term: 20 years.
 const TERM: u64 = 7_305 * DeliveryInterval::PER_DAY;

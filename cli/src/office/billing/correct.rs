@@ -16,14 +16,14 @@ use wattle_formats::registration::Role;
 use wattle_office::plan::reading::{self, ReadingRequest};
 
 use super::note::{self, Office};
-use crate::client::billing_rules::rules;
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::client::records::{if_available, with_records};
-use crate::client::review::Gate;
-use crate::client::settings::Settings;
-use crate::client::{replacement, review};
+use crate::shared::changes::billing_rules::rules;
+use crate::shared::changes::review::Gate;
+use crate::shared::changes::{replacement, review};
+use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::shared::client::records::{if_available, with_records};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 use args::CorrectCommand;
 
 pub(crate) fn run(

@@ -13,10 +13,10 @@ use wattle_reports::account::Customer;
 use wattle_reports::invoice::Bill;
 use wattle_reports::receivables::Receivables;
 
-use crate::client::failure::Failure;
-use crate::client::output::{Output, ReportFormat};
-use crate::client::park::Park;
-use crate::client::settings::Settings;
+use crate::shared::client::park::Park;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::{Output, ReportFormat};
 use args::DocumentCommand;
 
 pub(super) fn run(
@@ -63,7 +63,8 @@ impl<'a> Books<'a> {
     fn fetch(park: &'a Park<'a>, key: SigningKey) -> Result<Books<'a>, Failure> {
         let client = park.private_client(key);
         let registry = park.registry()?;
-        let customers = crate::client::accounts::customers(&client, park.office(&registry))?;
+        let customers =
+            crate::shared::client::accounts::customers(&client, park.office(&registry))?;
         Ok(Books {
             park,
             client,
@@ -76,7 +77,7 @@ impl<'a> Books<'a> {
     fn bills(&self, month: LocalMonth, draft: Option<&Draft>) -> Result<Vec<Bill>, Failure> {
         let park = self.park.office(&self.registry);
         let bill = |customer| {
-            crate::client::accounts::bill(&self.client, customer, month, draft, false, park)
+            crate::shared::client::accounts::bill(&self.client, customer, month, draft, false, park)
                 .transpose()
         };
         self.customers.iter().filter_map(bill).collect()

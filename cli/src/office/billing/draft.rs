@@ -28,17 +28,21 @@ use wattle_words::document::Report as _;
 use super::args::DraftArgs;
 use super::compare;
 use super::documents::files::{read_settings, settings_file};
-use crate::client::billing_rules::reader;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::{Output, PageFormat, ReportFormat, details_hint};
-use crate::client::park::{Park, TREASURER_KEY, WhoArgs};
-use crate::client::records::{NodeRecords, if_available};
-use crate::client::restore::bills;
-use crate::client::review::Consent;
-use crate::client::review::Gate;
-use crate::client::review::derived;
-use crate::client::settings::Settings;
-use crate::client::{accounts, participant, question, review, verified};
+use crate::shared::arguments::participant;
+use crate::shared::changes::billing_rules::reader;
+use crate::shared::changes::review;
+use crate::shared::changes::review::Consent;
+use crate::shared::changes::review::Gate;
+use crate::shared::changes::review::derived;
+use crate::shared::client::accounts;
+use crate::shared::client::park::{Park, TREASURER_KEY, WhoArgs};
+use crate::shared::client::records::{NodeRecords, if_available};
+use crate::shared::client::restore::bills;
+use crate::shared::exports::verified;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, PageFormat, ReportFormat, details_hint};
+use crate::shared::terminal::question;
 
 pub(super) fn show(
     args: &DraftArgs,

@@ -21,12 +21,14 @@ use wattle_reports::notes::{append, append_all};
 use wattle_words::document::Document;
 
 use super::args::{NoteArgs, NoteCommand, NoteKind};
-use crate::client::billing_rules::reader;
-use crate::client::failure::Failure;
-use crate::client::output::{Output, PageFormat};
-use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::client::review::{ConfirmedAction, Consent, Gate};
-use crate::client::{folder, participant, question, secret};
+use crate::shared::arguments::participant;
+use crate::shared::changes::billing_rules::reader;
+use crate::shared::changes::review::{ConfirmedAction, Consent, Gate};
+use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::shared::files::{folder, secret};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::{Output, PageFormat};
+use crate::shared::terminal::question;
 
 /// The largest supporting document.
 const EVIDENCE_BYTES_MAX: u64 = 256 << 20;

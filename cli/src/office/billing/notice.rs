@@ -5,10 +5,10 @@ use wattle_client::api::Registry;
 use wattle_market::interval::LocalMonth;
 use wattle_office::documents::notice;
 
-use crate::client::accounts;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::{Output, PageFormat};
-use crate::client::park::Park;
+use crate::shared::client::accounts;
+use crate::shared::client::park::Park;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, PageFormat};
 
 pub(super) fn run(
     month: Option<LocalMonth>,

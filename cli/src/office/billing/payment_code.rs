@@ -4,10 +4,10 @@ use tr::tr;
 use wattle_office::plan::payment_options;
 use wattle_words::document::Block;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::review::{Consent, Gate};
+use crate::shared::changes::review::{Consent, Gate};
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct PaymentCodeArgs {

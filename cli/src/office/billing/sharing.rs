@@ -10,10 +10,10 @@ use wattle_words::document::Document;
 use wattle_words::table::Table;
 
 use super::args::ShareArgs;
-use crate::client::failure::Failure;
-use crate::client::output::{Output, PageFormat};
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::review;
+use crate::shared::changes::review;
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::{Output, PageFormat};
 
 pub(super) fn run(
     args: &ShareArgs,

@@ -23,14 +23,15 @@ use wattle_words::terminal::paragraph;
 
 use super::args::SheetArgs;
 use super::compare;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::records::{NodeRecords, if_available, with_records};
-use crate::client::replacement::sign_as_offices;
-use crate::client::review::{Gate, confirm_doubts};
-use crate::client::settings::Settings;
-use crate::client::{accounts, layout, meter_file};
+use crate::shared::changes::replacement::sign_as_offices;
+use crate::shared::changes::review::{Gate, confirm_doubts};
+use crate::shared::client::accounts;
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::client::records::{NodeRecords, if_available, with_records};
+use crate::shared::files::settings::Settings;
+use crate::shared::files::{layout, meter_file};
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 #[derive(Debug, Serialize)]
 struct Report {

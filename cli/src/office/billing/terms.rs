@@ -12,11 +12,11 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 
 use super::args::TermsArgs;
-use crate::client::billing_rules::rules;
-use crate::client::failure::Failure;
-use crate::client::output::{Output, PageFormat};
-use crate::client::park::Park;
-use crate::client::review;
+use crate::shared::changes::billing_rules::rules;
+use crate::shared::changes::review;
+use crate::shared::client::park::Park;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::{Output, PageFormat};
 
 pub(super) fn run(
     args: &TermsArgs,

@@ -7,10 +7,10 @@ use wattle_market::interval::LocalMonth;
 use wattle_market::units::WattHours;
 use wattle_words::amount;
 
-use crate::client::meter_setup::args::{AmendArgs, MeterArgs, band_register};
-use crate::client::park::WhoArgs;
-use crate::client::review::Consent;
-use crate::client::time_argument::Moment;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::changes::meter_setup::args::{AmendArgs, MeterArgs, band_register};
+use crate::shared::changes::review::Consent;
+use crate::shared::client::park::WhoArgs;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum MeteringCommand {

@@ -10,13 +10,13 @@ use wattle_office::plan::import::revision;
 use wattle_office::readings::{Converted, sheet};
 
 use super::args::ReviseArgs;
-use crate::client::billing_rules::load;
-use crate::client::failure::Failure;
-use crate::client::folder;
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::records::with_records;
-use crate::client::review::{self, Gate};
+use crate::shared::changes::billing_rules::load;
+use crate::shared::changes::review::{self, Gate};
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::client::records::with_records;
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 pub(super) fn revise(
     args: &ReviseArgs,
@@ -24,8 +24,8 @@ pub(super) fn revise(
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let meter = crate::client::billing_rules::installed_meter(
-        crate::client::billing_rules::rules(registry)?,
+    let meter = crate::shared::changes::billing_rules::installed_meter(
+        crate::shared::changes::billing_rules::rules(registry)?,
         args.meter,
     )?;
     let key = park.key(REGISTRAR_KEY)?;

@@ -10,10 +10,10 @@ mod remedy;
 mod watch;
 
 use super::typed_reading;
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::settings::Settings;
+use crate::shared::client::park::Park;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 use args::MeterReadingCommand;
 
 pub(crate) fn run(

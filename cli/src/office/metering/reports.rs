@@ -12,9 +12,9 @@ use wattle_words::terminal::paragraph;
 use wattle_words::text::printable;
 use wattle_words::{message, shown};
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, WhoArgs};
+use crate::shared::client::park::{Park, WhoArgs};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// A month's energy balance, in Wh.
 #[derive(Default, Serialize)]
@@ -72,7 +72,7 @@ pub(super) fn corrections(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (client, participant) = crate::client::billing_rules::reader(who, park)?;
+    let (client, participant) = crate::shared::changes::billing_rules::reader(who, park)?;
     let all = client.corrections(participant)?.metering;
     output.print(&all, |writer| {
         paragraph(
@@ -91,7 +91,7 @@ pub(super) fn losses(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (first, last) = crate::client::billing_rules::period(month, park)?;
+    let (first, last) = crate::shared::changes::billing_rules::period(month, park)?;
     if registry.boundary.is_empty() {
         return Err(Failure::usage(
             tr!("the park has no main meter"),
@@ -109,7 +109,7 @@ pub(super) fn losses(
                 known.point.id == meter.point && known.point.metering == Metering::ConnectionMeter
             });
         if !is_behind
-            && crate::client::billing_rules::installed_meter(billing, meter.id.0)?
+            && crate::shared::changes::billing_rules::installed_meter(billing, meter.id.0)?
                 .setup(last)
                 .parent
                 .is_none()

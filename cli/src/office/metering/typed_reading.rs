@@ -13,12 +13,12 @@ use wattle_office::plan::reading::{self, ReadingRequest};
 
 use super::args::ReadArgs;
 use super::reading::args::SubmitArgs;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::records::with_records;
-use crate::client::review;
-use crate::client::review::Gate;
+use crate::shared::changes::review;
+use crate::shared::changes::review::Gate;
+use crate::shared::client::park::Park;
+use crate::shared::client::records::with_records;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 pub(super) fn read(
     args: &ReadArgs,
@@ -30,10 +30,10 @@ pub(super) fn read(
     let now = park.office(registry).now;
     let time = args.at.map_or(Ok(now), |at| at.interval(park.clock()))?;
     if !args.band.is_empty() {
-        crate::client::billing_rules::rules(registry)?;
+        crate::shared::changes::billing_rules::rules(registry)?;
     }
     if let Some(billing) = &registry.billing {
-        crate::client::billing_rules::installed_meter(billing, args.meter)?;
+        crate::shared::changes::billing_rules::installed_meter(billing, args.meter)?;
     }
     let key = park.reading_key(meter)?;
     if registry.billing.is_none() {

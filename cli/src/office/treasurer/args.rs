@@ -1,6 +1,6 @@
 //! Arguments of `wattle treasurer`.
 
-use crate::client::review::Consent;
+use crate::shared::changes::review::Consent;
 use clap::{Args as ClapArgs, Subcommand};
 use wattle_formats::metering::BandWindow;
 use wattle_market::interval::LocalMonth;
@@ -127,7 +127,7 @@ pub(crate) struct BillRecordArgs {
     pub(crate) lines: Box<super::bill_lines::BillLinesOptions>,
 
     #[command(flatten)]
-    pub(crate) replace: crate::client::replacement::ReplaceArgs,
+    pub(crate) replace: crate::shared::changes::replacement::ReplaceArgs,
     /// Reason for replacing values, which tenants and the regulator see
     #[arg(long)]
     pub(crate) reason: Option<String>,

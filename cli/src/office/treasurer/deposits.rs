@@ -18,13 +18,14 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 
 use super::args::DepositsCommand;
-use crate::client::failure::Failure;
-use crate::client::output::{Output, short};
-use crate::client::park::{Park, TREASURER_KEY};
-use crate::client::records::explain_missing_route;
-use crate::client::review::{self, Consent, Gate};
-use crate::client::settings::Settings;
-use crate::client::{accounts, question};
+use crate::shared::changes::review::{self, Consent, Gate};
+use crate::shared::client::accounts;
+use crate::shared::client::park::{Park, TREASURER_KEY};
+use crate::shared::client::records::explain_missing_route;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::{Output, short};
+use crate::shared::terminal::question;
 
 #[derive(Serialize)]
 struct UnconfirmedCredits<'a> {

@@ -17,10 +17,10 @@ use wattle_words::shown;
 use super::Posting;
 use super::args::{BillCommand, DefaultCommand, ResidueCommand, TreasurerMonthCommand};
 use super::transfer::Treasury;
-use crate::client::failure::Failure;
-use crate::client::participant;
-use crate::client::records::with_records;
-use crate::client::review::Consent;
+use crate::shared::arguments::participant;
+use crate::shared::changes::review::Consent;
+use crate::shared::client::records::with_records;
+use crate::shared::terminal::failure::Failure;
 
 /// Describes a default: the arrears that others cover, and the remaining balance.
 pub(super) fn describe_default(

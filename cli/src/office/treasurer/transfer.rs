@@ -14,11 +14,12 @@ use wattle_office::plan::payout;
 use wattle_words::shown;
 
 use super::args::TransferArgs;
-use crate::client::failure::Failure;
-use crate::client::park::{Park, REGISTRAR_KEY, RecordedEvent};
-use crate::client::records::if_available;
-use crate::client::review::ConfirmedAction;
-use crate::client::{accounts, participant};
+use crate::shared::arguments::participant;
+use crate::shared::changes::review::ConfirmedAction;
+use crate::shared::client::accounts;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, RecordedEvent};
+use crate::shared::client::records::if_available;
+use crate::shared::terminal::failure::Failure;
 
 /// The treasurer's view of the park.
 pub(super) struct Treasury<'a> {

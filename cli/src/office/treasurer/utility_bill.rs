@@ -11,11 +11,11 @@ use wattle_office::plan::utility_bill::{self, UtilityBillRequest};
 
 use super::args::BillRecordArgs;
 use super::transfer::Treasury;
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::records::with_records;
-use crate::client::replacement::AvailableKeys;
-use crate::client::review::{self, Gate};
+use crate::shared::changes::replacement::AvailableKeys;
+use crate::shared::changes::review::{self, Gate};
+use crate::shared::client::records::with_records;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 pub(super) fn request(args: &BillRecordArgs, park: wattle_office::Park<'_>) -> UtilityBillRequest {
     let bill = UtilityBill {

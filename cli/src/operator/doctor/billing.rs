@@ -10,10 +10,10 @@ use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_words::shown;
 
 use super::{Check, Observations};
-use crate::client::accounts::customers;
-use crate::client::failure::Failure;
-use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::client::settings::Settings;
+use crate::shared::client::accounts::customers;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
 
 pub(super) fn check(seen: &Observations, settings: &Settings) -> Option<Check> {
     let registry = seen.registry.as_ref()?;
@@ -130,7 +130,7 @@ fn failed_checks(
 /// Unconfirmed deposits hold up only payouts, until there are too many to enter another.
 fn browser_work(client: &Client) -> Vec<Problem> {
     let mut problems = Vec::new();
-    let unconfirmed = crate::client::accounts::unconfirmed(client).unwrap_or_default();
+    let unconfirmed = crate::shared::client::accounts::unconfirmed(client).unwrap_or_default();
     if unconfirmed.len() > wattle_formats::limits::UNCONFIRMED_DEPOSITS_MAX / 2 {
         let total = shown::amount(wattle_office::plan::payout::total(&unconfirmed));
         problems.push(Problem::new(

@@ -13,7 +13,7 @@ use wattle_words::text::cause_and_remedy;
 
 use super::faults;
 use super::{Check, Finding, Observations, ObservedNode, clocks, roots, tariffs};
-use crate::client::start_plan;
+use crate::shared::changes::start_plan;
 
 /// A node whose log ends this much earlier than another's is behind, in milliseconds.
 const BEHIND_MS: u64 = 60_000;

@@ -12,10 +12,10 @@ use wattle_market::interval::Timestamp;
 
 use super::checks::{ANSWERS, CLOCKS, PREPARED, newest};
 use super::{Check, Finding, Observations, ObservedNode};
-use crate::client::failure::Failure;
-use crate::client::park::{NODE_KEY, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
-use crate::client::secret;
-use crate::client::settings::Settings;
+use crate::shared::client::park::{NODE_KEY, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
+use crate::shared::files::secret;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
 
 /// For an older node, which only knows the age of its last backup.
 const BACKUP_AGE_MAX_S: u64 = 600;

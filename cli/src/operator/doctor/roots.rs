@@ -8,8 +8,8 @@ use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::note::Note;
 
 use super::{Observations, ObservedNode};
-use crate::client::failure::Failure;
-use crate::client::settings::Settings;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
 
 /// Fetches each node's root at the sizes where other nodes last sealed.
 pub(super) fn fetch(nodes: &mut [ObservedNode], settings: &Settings) -> Result<(), Failure> {

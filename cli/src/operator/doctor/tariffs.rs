@@ -9,7 +9,7 @@ use wattle_defaults::published;
 use wattle_market::interval::LocalMonth;
 use wattle_market::tariff::{Band, Tariff};
 
-use crate::client::published::{calendar_conflicts, current, formula_2023, update_advice};
+use crate::shared::files::published::{calendar_conflicts, current, formula_2023, update_advice};
 
 /// One warning for each outdated tariff at the next open interval, and for each wrong calendar.
 pub(super) fn outdated(status: &Status, registry: &Registry) -> Vec<Problem> {
@@ -66,8 +66,8 @@ fn is_2023_formula(tariff: &Tariff) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client::registry_fixture::registry;
-    use crate::client::registry_fixture::status;
+    use crate::shared::client::registry_fixture::registry;
+    use crate::shared::client::registry_fixture::status;
     use wattle_formats::registration::TariffId;
     use wattle_market::interval::DeliveryInterval;
     use wattle_market::tariff::CalendarTariff;
@@ -108,7 +108,7 @@ mod tests {
         let mut registry = registry(&[]);
         registry.tariffs = vec![row(0, None, Some(table.prices))];
         assert_eq!(
-            crate::client::published::province(&registry, day(0)),
+            crate::shared::files::published::province(&registry, day(0)),
             Some("zhejiang")
         );
         let fix = ["wattle registrar calendar 2026 --province zhejiang"];

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use clap::{Args as ClapArgs, Subcommand};
 use tr::tr;
 
-use crate::client::authority::NODE_DAYS;
-use crate::client::enrollment::Token;
+use crate::shared::machines::authority::NODE_DAYS;
+use crate::shared::machines::enrollment::Token;
 
 /// `wattle node …`.
 #[derive(Debug, Subcommand)]
@@ -68,7 +68,7 @@ pub(crate) enum NodeCommand {
     ///
     /// All nodes must be online. Afterwards an offline node blocks no operation, and no node can
     /// be downgraded.
-    FinishUpgrade(crate::client::review::Consent),
+    FinishUpgrade(crate::shared::changes::review::Consent),
 }
 
 /// `wattle node join`.

@@ -6,16 +6,16 @@ use tr::tr;
 use wattle_client::Credentials;
 
 use super::args::NodeCertificateArgs;
-use crate::client::authority::renewal::{Renewal, issue, latest};
-use crate::client::authority::request::{Request, certificate_file};
-use crate::client::authority::{Authority, NewCertificate};
-use crate::client::failure::Failure;
-use crate::client::node_file::NodeFile;
-use crate::client::output::Output;
-use crate::client::park::REGISTRAR_KEY;
-use crate::client::settings::Settings;
-use crate::client::trust::{GENESIS_FILE, read_genesis};
-use crate::client::{folder, secret};
+use crate::shared::client::park::REGISTRAR_KEY;
+use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
+use crate::shared::files::settings::Settings;
+use crate::shared::files::{folder, secret};
+use crate::shared::machines::authority::renewal::{Renewal, issue, latest};
+use crate::shared::machines::authority::request::{Request, certificate_file};
+use crate::shared::machines::authority::{Authority, NewCertificate};
+use crate::shared::machines::node_file::NodeFile;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 pub(super) fn run(
     args: &NodeCertificateArgs,

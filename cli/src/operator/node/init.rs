@@ -12,13 +12,13 @@ use wattle_market::point::BuildingId;
 use wattle_words::shown;
 
 use super::args::NodeInitArgs;
-use crate::client::authority::request::{Request, api_key, certificate_file};
-use crate::client::failure::{Exit, Failure};
-use crate::client::node_config::CONFIG_FILE;
-use crate::client::node_file::NodeFile;
-use crate::client::output::Output;
-use crate::client::settings::Settings;
-use crate::client::{folder, secret};
+use crate::shared::files::settings::Settings;
+use crate::shared::files::{folder, secret};
+use crate::shared::machines::authority::request::{Request, api_key, certificate_file};
+use crate::shared::machines::node_config::CONFIG_FILE;
+use crate::shared::machines::node_file::NodeFile;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// The node's public record, which `park init` reads.
 pub(super) const RECORD_FILE: &str = "node.json";

@@ -15,13 +15,14 @@ use wattle_client::roster::{self, host_and_port};
 use wattle_words::text::printable;
 
 use super::args::{NodeInitArgs, NodeJoinArgs};
-use crate::client::enrollment::Receipt;
-use crate::client::enrollment::{Answer, Application, Channel, transfer};
-use crate::client::failure::{Exit, Failure};
-use crate::client::node_config::CONFIG_FILE;
-use crate::client::output::Output;
-use crate::client::settings::Settings;
-use crate::client::{folder, question};
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::machines::enrollment::Receipt;
+use crate::shared::machines::enrollment::{Answer, Application, Channel, transfer};
+use crate::shared::machines::node_config::CONFIG_FILE;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::question;
 
 const PROGRESS_FILE: &str = "join.json";
 /// How long a machine waits for an office that has gone away.

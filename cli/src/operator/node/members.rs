@@ -15,17 +15,17 @@ use wattle_formats::registration::NodeId;
 use wattle_office::plan::Plan;
 
 use super::args::{NodeIdArgs, NodeRegisterArgs};
-use crate::client::addresses;
-use crate::client::authority::{Authority, NODE_DAYS};
-use crate::client::enrollment::office::{Delivery, Office, Vacancies};
-use crate::client::failure::{Exit, Failure};
-use crate::client::folder;
-use crate::client::node_file::NodeFile;
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::question;
-use crate::client::review::{Consent, Gate};
-use crate::client::settings::Settings;
+use crate::shared::changes::review::{Consent, Gate};
+use crate::shared::client::addresses;
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::machines::authority::{Authority, NODE_DAYS};
+use crate::shared::machines::enrollment::office::{Delivery, Office, Vacancies};
+use crate::shared::machines::node_file::NodeFile;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::question;
 
 /// Registers a node, and writes the registration file that the node presents to its peers.
 pub(super) fn register(
@@ -239,7 +239,7 @@ pub(super) fn finish_upgrade(
     let edition = park
         .status
         .edition
-        .ok_or_else(crate::client::restore::nodes_too_old)?;
+        .ok_or_else(crate::shared::client::restore::nodes_too_old)?;
     if edition.park >= edition.node {
         // The exit code is that of the rejection which the ledger would record.
         return Err(Failure::new(

@@ -9,13 +9,13 @@ use wattle_formats::registration::NodeId;
 
 use super::args::NodeRequestArgs;
 use super::init::API_KEY;
-use crate::client::authority::issued::IssuedCertificate;
-use crate::client::authority::request::{Request, api_key, certificate_file};
-use crate::client::failure::Failure;
-use crate::client::node_config::{CONFIG_FILE, NodeConfig};
-use crate::client::output::Output;
-use crate::client::secret;
-use crate::client::settings::Settings;
+use crate::shared::files::secret;
+use crate::shared::files::settings::Settings;
+use crate::shared::machines::authority::issued::IssuedCertificate;
+use crate::shared::machines::authority::request::{Request, api_key, certificate_file};
+use crate::shared::machines::node_config::{CONFIG_FILE, NodeConfig};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// The request file that was written.
 #[derive(Debug, Serialize)]

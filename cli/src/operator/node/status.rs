@@ -14,10 +14,10 @@ use wattle_words::table::Table;
 use wattle_words::text::printable;
 
 use super::members::lines;
-use crate::client::addresses;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::settings::Settings;
+use crate::shared::client::addresses;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// One node's answer.
 #[derive(Debug, Serialize)]
@@ -332,7 +332,7 @@ mod tests {
     use wattle_client::api::Edition;
 
     use super::*;
-    use crate::client::registry_fixture::status;
+    use crate::shared::client::registry_fixture::status;
 
     /// The line for a park of edition 8, whose nodes support these editions.
     fn line(supported: &[Option<u32>]) -> Option<String> {

@@ -9,10 +9,10 @@ use wattle_market::interval::Timestamp;
 use wattle_words::amount::plain;
 
 use super::args::ConfirmTimeArgs;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::client::settings::Settings;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 #[derive(Debug, Serialize)]
 struct TimeConfirmation {

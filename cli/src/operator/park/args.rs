@@ -10,8 +10,8 @@ use wattle_formats::registration::RuleSet;
 use wattle_market::units::Price;
 use wattle_words::amount;
 
-use crate::client::export_price::ExportPriceArgs;
-use crate::client::time_argument::Moment;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::changes::export_price::ExportPriceArgs;
 
 /// `wattle park …`.
 #[derive(Debug, Subcommand)]
@@ -119,7 +119,7 @@ pub(crate) struct ParkInitArgs {
     /// none; repeatable [default: final-runs and fairness]
     ///
     /// The registrar can activate the others later with `wattle registrar rules activate`.
-    #[arg(long, value_name = "SET", value_parser = crate::client::rule_sets::founding)]
+    #[arg(long, value_name = "SET", value_parser = crate::shared::arguments::rule_sets::founding)]
     pub(crate) rules: Vec<Founding>,
 
     /// Name of the emission factor [default: Shanghai ETS electricity factor]

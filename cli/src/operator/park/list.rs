@@ -19,14 +19,16 @@ use wattle_words::table::Table;
 use wattle_words::terminal::padded;
 
 use super::args::{ParkListArgs, RegistrySection};
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::client::records::with_records;
-use crate::client::rule_sets::RulesArg;
-use crate::client::settings::Settings;
-use crate::client::values::bounds_text;
-use crate::client::{accounts, folder, formula, participant};
+use crate::shared::arguments::rule_sets::RulesArg;
+use crate::shared::arguments::values::bounds_text;
+use crate::shared::arguments::{formula, participant};
+use crate::shared::client::accounts;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::shared::client::records::with_records;
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 pub(crate) fn run(
     args: &ParkListArgs,

@@ -19,16 +19,16 @@ use wattle_words::text::printable;
 
 use super::args::{ComputerArgs, SignerArgs};
 use super::{signers, state};
-use crate::client::authority::renewal::Renewal;
-use crate::client::authority::{Authority, NODE_DAYS};
-use crate::client::exposed_keys::Exposure;
-use crate::client::failure::Failure;
-use crate::client::output::{Output, SHORT_DIGITS, short};
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::qr::write_qr;
-use crate::client::question;
-use crate::client::review::print_unsigned;
-use crate::client::settings::Settings;
+use crate::shared::changes::review::print_unsigned;
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::files::settings::Settings;
+use crate::shared::machines::authority::renewal::Renewal;
+use crate::shared::machines::authority::{Authority, NODE_DAYS};
+use crate::shared::machines::exposed_keys::Exposure;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::{Output, SHORT_DIGITS, short};
+use crate::shared::terminal::qr::write_qr;
+use crate::shared::terminal::question;
 use keys::Replacer;
 
 /// Printed invitations last as long as a node allows.

@@ -10,12 +10,12 @@ use wattle_formats::registration::Role;
 
 use super::args::RequestArgs;
 use super::{propose, signers, state};
-use crate::client::failure::{Exit, Failure};
-use crate::client::meter_file;
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::restore::{bills, replay};
-use crate::client::settings::Settings;
+use crate::shared::client::park::Park;
+use crate::shared::client::restore::{bills, replay};
+use crate::shared::files::meter_file;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// How long an overdue month may take to close.
 const CLOSE_MAX: Duration = Duration::from_secs(600);

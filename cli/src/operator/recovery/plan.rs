@@ -8,17 +8,17 @@ use wattle_words::shown;
 
 use super::args::PlanArgs;
 use super::{show, signers};
-use crate::client::authority::{self, Authority, NODE_DAYS};
-use crate::client::backup::source::Source;
-use crate::client::enrollment::office::{Delivery, Office, Vacancies};
-use crate::client::failure::{Exit, Failure};
-use crate::client::folder;
-use crate::client::node_file::NodeFile;
-use crate::client::output::Output;
-use crate::client::park::REGISTRAR_KEY;
-use crate::client::restore::rejected;
-use crate::client::review::warn;
-use crate::client::settings::Settings;
+use crate::shared::changes::review::warn;
+use crate::shared::client::park::REGISTRAR_KEY;
+use crate::shared::client::restore::rejected;
+use crate::shared::exports::backup::source::Source;
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::machines::authority::{self, Authority, NODE_DAYS};
+use crate::shared::machines::enrollment::office::{Delivery, Office, Vacancies};
+use crate::shared::machines::node_file::NodeFile;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// The plan that the machines get. All must get the same one, also after an interruption.
 const PLAN_FILE: &str = "restore-plan";

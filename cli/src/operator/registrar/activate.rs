@@ -10,13 +10,14 @@ use wattle_formats::metering::{Amendment, MeterSetup};
 use wattle_formats::registration::{Meter, RuleSet};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 
-use crate::client::billing_rules::{installed_meter, period, rules};
-use crate::client::failure::Failure;
-use crate::client::meter_setup::args::profile;
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::time_argument::Moment;
-use crate::client::{question, review};
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::changes::billing_rules::{installed_meter, period, rules};
+use crate::shared::changes::meter_setup::args::profile;
+use crate::shared::changes::review;
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::question;
 
 pub(crate) fn run(
     from: Option<Moment>,

@@ -11,11 +11,11 @@ use wattle_words::amount;
 
 use super::rules::args::RegistrarRulesCommand;
 use super::spot::SpotCommand;
-use crate::client::export_price::ExportPriceArgs;
-use crate::client::meter_setup::args::MeterArgs;
-use crate::client::review::ReviewArgs;
-use crate::client::tariff_file::TariffPrices;
-use crate::client::time_argument::Moment;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::changes::export_price::ExportPriceArgs;
+use crate::shared::changes::meter_setup::args::MeterArgs;
+use crate::shared::changes::review::ReviewArgs;
+use crate::shared::files::tariff_file::TariffPrices;
 
 /// `wattle registrar …`.
 #[derive(Debug, Subcommand)]
@@ -94,7 +94,7 @@ pub(crate) struct StartArgs {
     pub(crate) cap: Option<Price>,
 
     /// Monthly demand charge, CNY per kW of each point's peak [default: 0]
-    #[arg(long, value_name = "PRICE", value_parser = crate::client::values::demand)]
+    #[arg(long, value_name = "PRICE", value_parser = crate::shared::arguments::values::demand)]
     pub(crate) demand: Option<Price>,
 
     /// Monthly fixed fee per point [default: 0]
@@ -182,7 +182,7 @@ pub(crate) struct RegistryImportArgs {
     #[arg(long)]
     pub(crate) reason: Option<String>,
     #[command(flatten)]
-    pub(crate) replace: crate::client::replacement::ReplaceArgs,
+    pub(crate) replace: crate::shared::changes::replacement::ReplaceArgs,
 
     /// Store generated keys unencrypted [default: only if the registrar's key is unencrypted]
     #[arg(long)]

@@ -14,12 +14,12 @@ use wattle_words::amount::{self, percent};
 use wattle_words::moment::of_month;
 use wattle_words::shown;
 
-use crate::client::declaration::DeclareArgs;
-use crate::client::failure::{Exit, Failure};
-use crate::client::park::Park;
-use crate::client::review::ReviewArgs;
-use crate::client::time_argument::{Moment, Month};
-use crate::client::values::demand;
+use crate::shared::arguments::declaration::DeclareArgs;
+use crate::shared::arguments::time_argument::{Moment, Month};
+use crate::shared::arguments::values::demand;
+use crate::shared::changes::review::ReviewArgs;
+use crate::shared::client::park::Park;
+use crate::shared::terminal::failure::{Exit, Failure};
 
 /// `wattle registrar capacity …`.
 #[derive(Debug, Subcommand)]

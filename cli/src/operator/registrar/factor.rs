@@ -9,11 +9,11 @@ use wattle_office::plan::Plan;
 use wattle_office::plan::factor::restate;
 use wattle_words::amount;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::review::{self, Consent, ReviewArgs};
-use crate::client::time_argument::Moment;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::changes::review::{self, Consent, ReviewArgs};
+use crate::shared::client::park::Park;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// `wattle registrar factor …`.
 #[derive(Debug, Subcommand)]

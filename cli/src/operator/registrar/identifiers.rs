@@ -14,11 +14,11 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_reports::labels::extent_text;
 use wattle_words::table::Table;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::records::explain_missing_route;
-use crate::client::time_argument::Moment;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::client::records::explain_missing_route;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// `wattle registrar identifier …`.
 #[derive(Debug, Subcommand)]

@@ -10,14 +10,14 @@ use wattle_office::plan::Plan;
 use wattle_office::plan::lease::{LeaseChange, LeasePlanner, keep_reasons_private, price_month};
 use wattle_words::amount;
 
-use crate::client::failure::Failure;
-use crate::client::lease_terms::LeaseTerms;
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::review::Consent;
-use crate::client::review::Gate;
-use crate::client::review::{self, ReviewArgs};
-use crate::client::time_argument::Moment;
+use crate::shared::arguments::lease_terms::LeaseTerms;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::changes::review::Consent;
+use crate::shared::changes::review::Gate;
+use crate::shared::changes::review::{self, ReviewArgs};
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum LeaseCommand {

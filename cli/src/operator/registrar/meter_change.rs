@@ -9,13 +9,15 @@ use wattle_office::plan::meter_change::{self, MeterChange};
 use wattle_verdict::corrections::ratio_text;
 
 use super::rules::args::MeterReplaceArgs;
-use crate::client::failure::Failure;
-use crate::client::meter_setup::args::all_bands;
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::records::with_records;
-use crate::client::review::Gate;
-use crate::client::{question, replacement, review, values};
+use crate::shared::arguments::values;
+use crate::shared::changes::meter_setup::args::all_bands;
+use crate::shared::changes::review::Gate;
+use crate::shared::changes::{replacement, review};
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::client::records::with_records;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::question;
 
 pub(super) fn run(
     args: &MeterReplaceArgs,

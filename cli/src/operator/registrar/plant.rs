@@ -11,14 +11,14 @@ use wattle_office::plan::plant::{self, NewMeter, PlantRequest, Wiring};
 use wattle_office::plan::reading::ReadingRequest;
 use wattle_words::amount;
 
-use crate::client::failure::Failure;
-use crate::client::meter_setup::args::band_register;
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::records::with_records;
-use crate::client::review::{Gate, ReviewArgs, backdate_if_past};
-use crate::client::time_argument::Moment;
-use crate::client::values::ratio;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::arguments::values::ratio;
+use crate::shared::changes::meter_setup::args::band_register;
+use crate::shared::changes::review::{Gate, ReviewArgs, backdate_if_past};
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::client::records::with_records;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// `wattle registrar plant`.
 #[derive(Debug, Args)]

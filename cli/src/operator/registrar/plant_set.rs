@@ -10,11 +10,11 @@ use wattle_market::units::Price;
 use wattle_office::plan::{Plan, plant_terms};
 use wattle_words::amount;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::review::{Gate, ReviewArgs, backdate_if_past};
-use crate::client::time_argument::Moment;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::changes::review::{Gate, ReviewArgs, backdate_if_past};
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// `wattle registrar plant-set`.
 #[derive(Debug, Args)]

@@ -19,12 +19,13 @@ use wattle_office::plan::prices::Prices;
 use wattle_office::plan::reading::replace_register;
 
 use super::capacity::{self, CapacityCommand, GridCommand};
-use crate::client::failure::Failure;
-use crate::client::park::{self, Park};
-use crate::client::review::ReviewArgs;
-use crate::client::rule_sets::RulesArg;
-use crate::client::time_argument::Moment;
-use crate::client::{folder, participant};
+use crate::shared::arguments::participant;
+use crate::shared::arguments::rule_sets::RulesArg;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::changes::review::ReviewArgs;
+use crate::shared::client::park::{self, Park};
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::Failure;
 use args::{
     AffiliatesCommand, BoundaryAddArgs, BoundaryCommand, BoundaryKindArg, MarketCommand, ModeArg,
     MonthCloseCommand, MonthCloseSetArgs, ReadingCommand, RegistrarCertificateCommand,
@@ -49,7 +50,7 @@ pub(super) fn action(
                 from: match (rules, from) {
                     (RulesArg::JointAuction, None) => park.next_joint_day(),
                     (RulesArg::Leases, None) => {
-                        let billing = crate::client::billing_rules::rules(registry)?.from;
+                        let billing = crate::shared::changes::billing_rules::rules(registry)?.from;
                         let next = park.status.next_open();
                         if billing >= next {
                             billing

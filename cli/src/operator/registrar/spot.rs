@@ -15,14 +15,15 @@ use wattle_market::units::Price;
 use wattle_office::plan::Plan;
 use wattle_words::{amount, shown};
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::review::Consent;
-use crate::client::review::Gate;
-use crate::client::review::{self, ReviewArgs};
-use crate::client::time_argument::Moment;
-use crate::client::{folder, formula, meter_file};
+use crate::shared::arguments::formula;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::changes::review::Consent;
+use crate::shared::changes::review::Gate;
+use crate::shared::changes::review::{self, ReviewArgs};
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::files::{folder, meter_file};
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// `wattle registrar spot …`.
 #[derive(Debug, Subcommand)]

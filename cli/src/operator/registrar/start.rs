@@ -21,15 +21,15 @@ use wattle_reports::comparison::real_bills_notice;
 use wattle_words::shown;
 
 use super::args::StartArgs;
-use crate::client::billing_rules::move_in_start;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::published;
-use crate::client::review::Consent;
-use crate::client::review::Gate;
-use crate::client::review::backdate_if_past;
-use crate::client::start_plan::{describe, is_billing, plan};
+use crate::shared::changes::billing_rules::move_in_start;
+use crate::shared::changes::review::Consent;
+use crate::shared::changes::review::Gate;
+use crate::shared::changes::review::backdate_if_past;
+use crate::shared::changes::start_plan::{describe, is_billing, plan};
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::files::published;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 use hand_readings::HandReadings;
 
 /// One setup step.

@@ -21,8 +21,8 @@ use super::park::{LANDLORD, Park};
 use super::point::{Point, Reading};
 use super::prices::Prices;
 use super::utility::{self, Exchange, UtilityMonth, demand_charge};
-use crate::client::failure::{Exit, Failure};
-use crate::client::progress::Progress;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::progress::Progress;
 
 /// A smaller gain or loss does not show on a bill.
 pub(super) const MIN_VISIBLE_AMOUNT: i128 = Money::FEN.0 as i128;

@@ -16,8 +16,8 @@ use super::park::LANDLORD;
 use super::pathway::Baseline;
 use super::point::DAY;
 use super::utility::{self, Exchange, UtilityMonth};
-use crate::client::failure::Failure;
-use crate::client::progress::Progress;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::progress::Progress;
 
 /// The baseline's year with the new equipment.
 pub(super) struct InvestmentScenario {

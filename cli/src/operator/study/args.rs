@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use crate::client::failure::Failure;
-use crate::client::typed_tariff::TypedTariff;
+use crate::shared::arguments::typed_tariff::TypedTariff;
+use crate::shared::terminal::failure::Failure;
 use clap::{ArgGroup, Args as ClapArgs};
 use tr::tr;
 use wattle_agent::site::UsableRange;
@@ -16,7 +16,7 @@ use wattle_office::values::profile;
 use wattle_words::amount;
 
 use super::prices::NamedTariff;
-use crate::client::values;
+use crate::shared::arguments::values;
 
 /// `wattle study`.
 #[derive(Debug, Clone, ClapArgs)]

@@ -17,8 +17,8 @@ use super::connection::Connection;
 use super::park::Park;
 use super::point::{DAY, Reading};
 use super::prices::Prices;
-use crate::client::failure::{Exit, Failure};
-use crate::client::progress::Progress;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::progress::Progress;
 
 /// A study plans several years, so it follows each plan for two hours.
 const PLAN_EVERY: u64 = 2 * DeliveryInterval::PER_HOUR;

@@ -15,7 +15,7 @@ use super::park::{self, COMMON, LANDLORD, Park};
 use super::point::{Point, Reading};
 use super::prices::Prices;
 use super::solar;
-use crate::client::failure::Failure;
+use crate::shared::terminal::failure::Failure;
 
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Investment {

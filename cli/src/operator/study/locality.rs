@@ -7,8 +7,10 @@ use wattle_market::units::Price;
 use wattle_words::{amount, shown};
 
 use super::args::{StudyArgs, carbon_factor, solar_yield};
-use crate::client::settings::Settings;
-use crate::client::{published, question, values};
+use crate::shared::arguments::values;
+use crate::shared::files::published;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::question;
 
 const SHANGHAI_YIELD: u16 = 1_050;
 

@@ -31,7 +31,7 @@ use super::notes::{Note, NoteKind};
 use super::point::{Point, Shape, net_sum};
 use super::prices::Prices;
 use super::sky;
-use crate::client::failure::Failure;
+use crate::shared::terminal::failure::Failure;
 pub(super) use export::of_export;
 pub(super) use input::read;
 use main_meter::imported;

@@ -20,7 +20,7 @@ use super::point::{Point, Reading};
 use super::prices::Prices;
 use super::solar::{self, Yield};
 use super::utility::{self, Exchange};
-use crate::client::failure::Failure;
+use crate::shared::terminal::failure::Failure;
 
 #[derive(Debug, Serialize)]
 pub(super) struct Pathway {

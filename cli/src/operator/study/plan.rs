@@ -20,8 +20,8 @@ use super::pathway::{Baseline, per_tonne};
 use super::point::DAY;
 use super::results::BATTERY_DAYS_MIN;
 use super::sizing::{Size, Sizer};
-use crate::client::failure::Failure;
-use crate::client::progress::Progress;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::progress::Progress;
 
 /// The load profiles whose best plants span the range for monthly totals.
 const PROFILES: [&str; 3] = ["flat", "day-shift", "night-shift"];

@@ -20,9 +20,9 @@ use wattle_words::shown;
 
 use super::args::StudyArgs;
 use super::locality::Locality;
-use crate::client::failure::{Exit, Failure};
-use crate::client::typed_tariff::refused;
-use crate::client::{published, tariff_file};
+use crate::shared::arguments::typed_tariff::refused;
+use crate::shared::files::{published, tariff_file};
+use crate::shared::terminal::failure::{Exit, Failure};
 use wattle_defaults::hours::Hours;
 use wattle_defaults::province::Province;
 

@@ -27,8 +27,8 @@ use wattle_state::ledger::{Ledger, SignatureCheck};
 
 use super::args::StudyArgs;
 use super::point::narrow;
-use crate::client::failure::{Exit, Failure};
-use crate::client::verified;
+use crate::shared::exports::verified;
+use crate::shared::terminal::failure::{Exit, Failure};
 use tariff::BilledPrices;
 
 /// The months that are kept, of which the study takes the latest 365 days.

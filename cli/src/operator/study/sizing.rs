@@ -16,8 +16,8 @@ use super::pathway::{Baseline, with_plant};
 use super::point::{DAY, Point, Reading};
 use super::solar::Yield;
 use super::utility::demand_charge;
-use crate::client::failure::Failure;
-use crate::client::progress::Progress;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::progress::Progress;
 
 /// A battery discharges fully in this many hours, as most commercial ones do.
 const BATTERY_HOURS: i64 = 2;

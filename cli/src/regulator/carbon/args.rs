@@ -3,11 +3,11 @@
 use clap::{Args as ClapArgs, Subcommand};
 use wattle_words::amount::percent;
 
-use crate::client::declaration::DeclareArgs;
-use crate::client::export::ExportArgs;
-use crate::client::output::ReportFormat;
-use crate::client::park::WhoArgs;
-use crate::client::time_argument::Month;
+use crate::shared::arguments::declaration::DeclareArgs;
+use crate::shared::arguments::time_argument::Month;
+use crate::shared::client::park::WhoArgs;
+use crate::shared::exports::export::ExportArgs;
+use crate::shared::terminal::output::ReportFormat;
 
 /// `wattle carbon …`.
 #[derive(Debug, Subcommand)]

@@ -7,10 +7,10 @@ use wattle_analysis::green_trace::GreenTrace;
 use wattle_verdict::reports::green::{Green, Origin};
 
 use super::args::CarbonGreenArgs;
-use crate::client::export::{Export, factors, nothing_settled};
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::{Output, ReportFormat};
-use crate::client::verified::stocks;
+use crate::shared::exports::export::{Export, factors, nothing_settled};
+use crate::shared::exports::verified::stocks;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, ReportFormat};
 
 pub(super) fn run(args: &CarbonGreenArgs, output: &mut Output<'_>) -> Result<(), Failure> {
     output.check_format(args.format != ReportFormat::Text)?;

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use clap::{Args as ClapArgs, Subcommand, ValueEnum};
 use wattle_formats::log::note::VerifierKey;
 
-use crate::client::leaves::LeavesArgs;
-use crate::client::time_argument::Month;
-use crate::client::witness_view::WitnessViewArgs;
+use crate::shared::arguments::time_argument::Month;
+use crate::shared::arguments::witness_view::WitnessViewArgs;
+use crate::shared::exports::leaves::LeavesArgs;
 
 /// `wattle export`.
 #[derive(Debug, ClapArgs)]
@@ -231,7 +231,7 @@ pub(crate) struct VerifyArgs {
     pub(crate) report: Option<PathBuf>,
 
     #[command(flatten)]
-    pub(crate) limit: crate::client::resale_limit::LimitArgs,
+    pub(crate) limit: crate::shared::arguments::resale_limit::LimitArgs,
 
     #[command(flatten)]
     pub(crate) witnesses: WitnessViewArgs,

@@ -21,13 +21,13 @@ use wattle_words::shown;
 use wattle_words::terminal::line;
 
 use super::args::CompareArgs;
-use crate::client::evidence::{print_verdict, proves_nothing};
-use crate::client::failure::{Exit, Failure};
-use crate::client::folder;
-use crate::client::output::Output;
-use crate::client::settings::Settings;
-use crate::client::trust::{GENESIS_FILE, read_genesis};
-use crate::client::verified::{progress, read_policy};
+use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
+use crate::shared::exports::evidence::{print_verdict, proves_nothing};
+use crate::shared::exports::verified::{progress, read_policy};
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// Bytes of a hash tile.
 const TILE_BYTES_MAX: usize = 256 * 32;
@@ -68,9 +68,9 @@ pub(crate) fn run(
     let other = Side::read(&args.other)?;
     for path in [&args.one, &args.other]
         .into_iter()
-        .filter(|path| crate::client::verified::is_export(path))
+        .filter(|path| crate::shared::exports::verified::is_export(path))
     {
-        crate::client::verified::open_any(path, args.policy.iter().chain(&args.genesis))?;
+        crate::shared::exports::verified::open_any(path, args.policy.iter().chain(&args.genesis))?;
     }
     let (small, large) = if one.checkpoint.size() <= other.checkpoint.size() {
         (one, other)
@@ -123,7 +123,7 @@ pub(crate) fn run(
     })?;
     if let Some(discarded) = discarded {
         let next = tr!("keep both copies, and check the restore: wattle verify");
-        return Err(crate::client::verified::discarded_entries_failure(
+        return Err(crate::shared::exports::verified::discarded_entries_failure(
             discarded.restore.size,
             discarded.seen,
         )
@@ -215,8 +215,8 @@ impl ComparisonReport<'_> {
 
 impl Side {
     fn read(path: &Path) -> Result<Side, Failure> {
-        let (bytes, export) = if crate::client::verified::is_export(path) {
-            let directory = crate::client::verified::open_any(path, [])?;
+        let (bytes, export) = if crate::shared::exports::verified::is_export(path) {
+            let directory = crate::shared::exports::verified::open_any(path, [])?;
             let file = path.join("checkpoint");
             let bytes = directory.read("checkpoint", MAX_NOTE_BYTES);
             let bytes = bytes.map_err(|error| Failure::file("read", &file, &error))?;

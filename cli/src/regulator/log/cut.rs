@@ -15,12 +15,12 @@ use wattle_words::shown;
 use wattle_words::terminal::line;
 
 use super::args::CutArgs;
-use crate::client::destination::Destination;
-use crate::client::failure::{Exit, Failure};
-use crate::client::increment::IncrementBase;
-use crate::client::output::Output;
-use crate::client::time_argument::Month;
-use crate::client::verified::{self, progress, read_policy, verdict};
+use crate::shared::arguments::time_argument::Month;
+use crate::shared::exports::destination::Destination;
+use crate::shared::exports::increment::IncrementBase;
+use crate::shared::exports::verified::{self, progress, read_policy, verdict};
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// A summary of the cut that was written.
 #[derive(Debug, Serialize)]

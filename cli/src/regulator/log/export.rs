@@ -14,15 +14,15 @@ use wattle_words::shown;
 use wattle_words::terminal::line;
 
 use super::args::ExportArgs;
-use crate::client::destination::{Destination, is_zip};
-use crate::client::failure::Failure;
-use crate::client::increment::IncrementBase;
-use crate::client::output::Output;
-use crate::client::park::{EXPORT_KEYS, Park};
-use crate::client::restore::failure;
-use crate::client::settings::Settings;
-use crate::client::verified;
-use crate::client::verified::check_follows;
+use crate::shared::client::park::{EXPORT_KEYS, Park};
+use crate::shared::client::restore::failure;
+use crate::shared::exports::destination::{Destination, is_zip};
+use crate::shared::exports::increment::IncrementBase;
+use crate::shared::exports::verified;
+use crate::shared::exports::verified::check_follows;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// What was copied.
 #[derive(Debug, Serialize)]
@@ -217,6 +217,6 @@ fn with_file_progress<T>(copy: impl FnOnce(&dyn Fn(u64, u64)) -> T) -> T {
     let copied = copy(&|done, of| {
         let _ = write!(io::stderr(), "\r{}", tr!("{0} of {1} files", done, of));
     });
-    crate::client::verified::erase_line();
+    crate::shared::exports::verified::erase_line();
     copied
 }

@@ -6,11 +6,11 @@ use std::path::Path;
 use wattle_formats::log::note::VerifierKey;
 
 use super::args::NextPolicyArgs;
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::policy::{PolicyFile, successor, with_witnesses};
-use crate::client::trust::read_genesis;
-use crate::client::verified::read_policy;
+use crate::shared::client::trust::read_genesis;
+use crate::shared::exports::policy::{PolicyFile, successor, with_witnesses};
+use crate::shared::exports::verified::read_policy;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 pub(crate) fn run(
     path: &Path,
@@ -29,8 +29,8 @@ pub(crate) fn run(
 pub(crate) fn next(args: &NextPolicyArgs, output: &mut Output<'_>) -> Result<(), Failure> {
     let policy = read_policy(&args.policy)?;
     let trusted = args.resume.iter().chain([&args.policy]);
-    let mut source = crate::client::verified::open_any(&args.folder, trusted)?;
-    let resumed = crate::client::verified::resume(&mut source, args.resume.as_deref())?;
+    let mut source = crate::shared::exports::verified::open_any(&args.folder, trusted)?;
+    let resumed = crate::shared::exports::verified::resume(&mut source, args.resume.as_deref())?;
     let shown = successor(&source, &policy, resumed, args.accept_recovery)?;
     output.print(&shown, |writer| write!(writer, "{}", shown.policy))
 }

@@ -17,11 +17,11 @@ use wattle_verify::view::is_view;
 use wattle_words::table::Table as TextTable;
 
 use super::args::TablesArgs;
-use crate::client::export;
-use crate::client::failure::{Exit, Failure};
-use crate::client::leaves::Leaves;
-use crate::client::output::Output;
-use crate::client::verified::{self, progress, read_policy};
+use crate::shared::exports::export;
+use crate::shared::exports::leaves::Leaves;
+use crate::shared::exports::verified::{self, progress, read_policy};
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 use dataset::Dataset;
 use wattle_verify::view::AnyEntries;
 

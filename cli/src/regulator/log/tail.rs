@@ -19,14 +19,14 @@ use wattle_words::terminal::padded;
 use wattle_words::{moment, shown};
 
 use super::view::resolve_participant;
-use crate::client::failure::Failure;
-use crate::client::leaves::Leaves;
-use crate::client::market::{POLL_PAUSE, outlast_outage};
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::participant;
-use crate::client::records::explain_missing_route;
-use crate::client::settings::Settings;
+use crate::shared::arguments::participant;
+use crate::shared::client::market::{POLL_PAUSE, outlast_outage};
+use crate::shared::client::park::Park;
+use crate::shared::client::records::explain_missing_route;
+use crate::shared::exports::leaves::Leaves;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// A node returns this many entries at a time.
 const PAGE_ENTRIES: u64 = 1_000;

@@ -7,9 +7,9 @@ use tr::tr;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_words::terminal::line;
 
-use crate::client::failure::Failure;
-use crate::client::folder;
-use crate::client::output::Output;
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// The file that was written.
 #[derive(Debug, Serialize)]

@@ -24,11 +24,11 @@ use wattle_words::terminal::{line, paragraph};
 use wattle_words::text::printable;
 
 use super::args::VerifyArgs;
-use crate::client::failure::{Exit, Failure};
-use crate::client::folder;
-use crate::client::output::Output;
-use crate::client::verified::{self, finding_text, progress, read_policy, verdict};
-use crate::client::witness_view::WitnessViewArgs;
+use crate::shared::arguments::witness_view::WitnessViewArgs;
+use crate::shared::exports::verified::{self, finding_text, progress, read_policy, verdict};
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 use earlier::EarlierCheckpoint;
 
 /// The most files that are listed by name as not covered by the checkpoint.

@@ -14,15 +14,15 @@ use wattle_words::terminal::line;
 use wattle_words::text::printable;
 
 use super::args::ViewArgs;
-use crate::client::destination::{Destination, is_zip};
-use crate::client::export;
-use crate::client::failure::{Exit, Failure};
-use crate::client::leaves::Leaves;
-use crate::client::output::Output;
-use crate::client::park::{Park, WhoArgs};
-use crate::client::participant;
-use crate::client::settings::Settings;
-use crate::client::verified::progress;
+use crate::shared::arguments::participant;
+use crate::shared::client::park::{Park, WhoArgs};
+use crate::shared::exports::destination::{Destination, is_zip};
+use crate::shared::exports::export;
+use crate::shared::exports::leaves::Leaves;
+use crate::shared::exports::verified::progress;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// A summary of the view that was written.
 #[derive(Debug, Serialize)]

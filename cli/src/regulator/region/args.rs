@@ -9,7 +9,7 @@ use wattle_formats::hash::Hash;
 use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_region::roster::Shard;
 
-use crate::client::resale_limit::LimitArgs;
+use crate::shared::arguments::resale_limit::LimitArgs;
 
 /// `wattle region …`.
 #[derive(Debug, Subcommand)]

@@ -8,9 +8,9 @@ use wattle_region::store::Store;
 use wattle_words::terminal::line;
 
 use super::args::{PublishArgs, RegionArgs};
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::settings::Settings;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 pub(super) fn run(
     args: &PublishArgs,

@@ -15,10 +15,10 @@ use wattle_verify::recovery::{self, Discarded};
 use wattle_witness::config::Config;
 use wattle_words::terminal::line;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::policy::successor;
-use crate::client::verified::{self};
+use crate::shared::exports::policy::successor;
+use crate::shared::exports::verified::{self};
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 #[derive(Debug, Serialize)]
 struct RecoverySummary {

@@ -14,11 +14,11 @@ use wattle_words::shown;
 use wattle_words::terminal::paragraph;
 use wattle_words::text::printable;
 
-use crate::client::accounts;
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, WhoArgs};
-use crate::client::settings::Settings;
+use crate::shared::client::accounts;
+use crate::shared::client::park::{Park, WhoArgs};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// An account as the ledger has posted it, and after the draft.
 #[derive(Debug, Serialize)]

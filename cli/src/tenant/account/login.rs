@@ -7,11 +7,11 @@ use wattle_formats::hash::Hash;
 use wattle_words::text::one_line;
 
 use super::status;
-use crate::client::addresses;
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::settings::Settings;
+use crate::shared::client::addresses;
+use crate::shared::client::park::Park;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// An invitation's link is a node's address, this path and the invitation's ID.
 const INVITATION_PATH: &str = "/join/";

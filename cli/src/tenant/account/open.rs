@@ -8,10 +8,10 @@ use wattle_words::language::{Language, current_language};
 use wattle_words::terminal::line;
 
 use super::status;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::settings::Settings;
+use crate::shared::client::park::Park;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// The page.
 #[derive(Debug, Serialize)]

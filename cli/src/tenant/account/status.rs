@@ -21,15 +21,15 @@ use wattle_reports::offers::{Buyer, Offer};
 use wattle_reports::usage::{Period, Span, Totals};
 
 use super::balance::AccountReport;
-use crate::client::accounts;
-use crate::client::failure::Failure;
-use crate::client::market::pool_history;
-use crate::client::output::Output;
-use crate::client::park::{
+use crate::shared::client::accounts;
+use crate::shared::client::market::pool_history;
+use crate::shared::client::park::{
     Park, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY, TREASURER_KEY, open_outbox,
 };
-use crate::client::secret;
-use crate::client::settings::Settings;
+use crate::shared::files::secret;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// The number of fills that the summary lists.
 const FILLS_MAX: usize = 4;

@@ -8,9 +8,9 @@ use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::amount;
 
 use super::movable::MovableLoad;
-use crate::client::output::PageFormat;
-use crate::client::park::WhoArgs;
-use crate::client::time_argument::Moment;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::client::park::WhoArgs;
+use crate::shared::terminal::output::PageFormat;
 
 /// `wattle agent …`.
 #[derive(Debug, Subcommand)]

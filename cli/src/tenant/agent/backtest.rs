@@ -15,9 +15,9 @@ use wattle_words::terminal::paragraph;
 use super::args::BacktestArgs;
 use super::months::{self, StrategyResult};
 use super::site;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::{meter_file, published, tariff_file};
+use crate::shared::files::{meter_file, published, tariff_file};
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// The UTC offset of China's single time zone, which its tariffs use.
 const CHINA_MINUTES: i16 = 480;

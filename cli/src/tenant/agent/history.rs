@@ -18,12 +18,12 @@ use wattle_ordered::Map;
 
 use super::args::PointArgs as AgentPointArgs;
 use super::{main_meter, trade};
-use crate::client::accounts::lines;
-use crate::client::failure::Failure;
-use crate::client::market::pool_history;
-use crate::client::park::Park;
-use crate::client::point::point_of;
-use crate::client::settings::Settings;
+use crate::shared::arguments::point::point_of;
+use crate::shared::client::accounts::lines;
+use crate::shared::client::market::pool_history;
+use crate::shared::client::park::Park;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
 
 /// How far back a simulated battery is replayed: five weeks.
 pub(super) const REPLAY_INTERVALS: u64 = 5 * DeliveryInterval::PER_WEEK;

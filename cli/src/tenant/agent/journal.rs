@@ -16,8 +16,8 @@ use wattle_client::retrying;
 
 use super::history::{REPLAY_INTERVALS, SiteHistory};
 use super::shifting::BidEnergy;
-use crate::client::failure::Failure;
-use crate::client::settings::Settings;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
 
 /// The journal entry for one interval.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -8,9 +8,9 @@ use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::park::Park;
-use crate::client::records::{if_available, registers};
+use crate::shared::client::park::Park;
+use crate::shared::client::records::{if_available, registers};
+use crate::shared::terminal::failure::{Exit, Failure};
 
 /// The whole park's measured intervals.
 pub(super) struct ParkLoad {

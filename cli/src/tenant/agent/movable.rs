@@ -9,7 +9,7 @@ use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::units::WattHours;
 use wattle_words::amount;
 
-use crate::client::time_argument;
+use crate::shared::arguments::time_argument;
 
 /// A load that needs a fixed amount of energy each day, at any time within a window.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

@@ -20,9 +20,9 @@ use super::history::SiteHistory;
 use super::shifting::{self, BlockBid, Loads};
 use super::steer::{GatewayBattery, Observation};
 use super::{site, weather};
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::{Output, PageFormat};
-use crate::client::settings::Settings;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, PageFormat};
 
 /// How long a plan may take before the simple rule decides.
 const TIME_MOST: Duration = Duration::from_secs(2);

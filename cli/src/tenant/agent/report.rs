@@ -17,11 +17,11 @@ use super::history::SiteHistory;
 use super::journal::{Note, Notes};
 use super::months::{self, StrategyResult, margin};
 use super::settled::Settlements;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::{Output, PageFormat};
-use crate::client::park::Park;
-use crate::client::point::point_of;
-use crate::client::settings::Settings;
+use crate::shared::arguments::point::point_of;
+use crate::shared::client::park::Park;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, PageFormat};
 
 /// The change in consumption since the first plan, against the adjusted baseline.
 #[derive(Debug, Clone, Copy, Serialize)]

@@ -19,9 +19,9 @@ use super::plan::{Start, full_text, make, reason_text, shortfall_warnings};
 use super::shifting::{BidEnergy, BlockBid, Loads};
 use super::steer::{GatewayBattery, Observation};
 use super::{site, weather};
-use crate::client::failure::Failure;
-use crate::client::point::point_of;
-use crate::client::settings::Settings;
+use crate::shared::arguments::point::point_of;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
 
 /// How long before its start an interval is planned, in milliseconds.
 const BEFORE_MS: u64 = 30_000;

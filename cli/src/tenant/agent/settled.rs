@@ -8,10 +8,10 @@ use wattle_ordered::Map;
 
 use super::args::PointArgs;
 use super::history::SiteHistory;
-use crate::client::accounts::current_lines;
-use crate::client::failure::Failure;
-use crate::client::park::Park;
-use crate::client::settings::Settings;
+use crate::shared::client::accounts::current_lines;
+use crate::shared::client::park::Park;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
 
 /// A point's latest settlement of each interval, with all readings so far.
 #[derive(Default)]

@@ -20,9 +20,9 @@ use wattle_words::terminal::{line, paragraph};
 
 use super::history::SiteHistory;
 use super::movable::MovableLoad;
-use crate::client::failure::Failure;
-use crate::client::park::{Park, TENANT_KEY};
-use crate::client::settings::Settings;
+use crate::shared::client::park::{Park, TENANT_KEY};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
 
 /// A hundredth of a yuan.
 const CENT: i64 = Money::YUAN.0 / 100;

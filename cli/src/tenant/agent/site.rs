@@ -6,9 +6,9 @@ use wattle_agent::site::{ServedMeter, SiteOptions, Supply, UsableRange};
 use wattle_words::shown;
 
 use super::args::{BatteryArgs, OperationArgs};
-use crate::client::failure::{Exit, Failure};
-use crate::client::park::Park;
-use crate::client::settings::Settings;
+use crate::shared::client::park::Park;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
 
 /// The stated options, which are checked before any reading is fetched.
 pub(super) fn options(args: &BatteryArgs) -> Result<SiteOptions, Failure> {

@@ -14,7 +14,7 @@ use wattle_words::shown;
 use super::args::GatewayArgs;
 use super::history::SiteHistory;
 use super::site;
-use crate::client::failure::{Exit, Failure};
+use crate::shared::terminal::failure::{Exit, Failure};
 
 /// How long a power command lasts before the battery returns to local control. Commands are
 /// repeated every minute, so a late one does no harm.

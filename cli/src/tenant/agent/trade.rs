@@ -20,10 +20,10 @@ use wattle_ordered::Map;
 use wattle_words::shown;
 
 use super::history::SiteHistory;
-use crate::client::accounts;
-use crate::client::failure::Failure;
-use crate::client::park::{Park, TENANT_KEY};
-use crate::client::settings::Settings;
+use crate::shared::client::accounts;
+use crate::shared::client::park::{Park, TENANT_KEY};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
 
 /// What a point has to deliver. An auction fills an offer only five minutes before delivery, which
 /// is too late to charge for it, so open offers count too.

@@ -6,8 +6,8 @@ use tr::tr;
 use wattle_agent::prelude::*;
 
 use super::args::WeatherArgs;
-use crate::client::failure::{Exit, Failure};
-use crate::client::meter_file;
+use crate::shared::files::meter_file;
+use crate::shared::terminal::failure::{Exit, Failure};
 
 /// Reads the forecast, if there is one. Times without a UTC offset use `offset`, in minutes.
 fn read(

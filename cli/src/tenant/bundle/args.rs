@@ -7,8 +7,8 @@ use wattle_market::units::Money;
 use wattle_words::amount;
 
 use super::leg::Legs;
-use crate::client::order_name::OrderName;
-use crate::client::park::RangeArgs;
+use crate::shared::arguments::order_name::OrderName;
+use crate::shared::client::park::RangeArgs;
 
 /// `wattle bundle …`.
 #[derive(Debug, Subcommand)]

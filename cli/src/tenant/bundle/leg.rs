@@ -11,9 +11,9 @@ use wattle_market::order::Side;
 use wattle_market::units::WattHours;
 use wattle_words::amount;
 
-use crate::client::failure::Failure;
-use crate::client::folder;
-use crate::client::time_argument::{Moment, ParkClock};
+use crate::shared::arguments::time_argument::{Moment, ParkClock};
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::Failure;
 
 /// One leg, repeated over consecutive intervals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -9,10 +9,10 @@ use wattle_market::interval::LocalMonth;
 use wattle_market::units::WattHours;
 use wattle_words::amount::{self, percent};
 
-use crate::client::export::ExportArgs;
-use crate::client::output::{PageFormat, ReportFormat};
-use crate::client::park::{PeriodArgs, WhoArgs};
-use crate::client::time_argument::Month;
+use crate::shared::arguments::time_argument::Month;
+use crate::shared::client::park::{PeriodArgs, WhoArgs};
+use crate::shared::exports::export::ExportArgs;
+use crate::shared::terminal::output::{PageFormat, ReportFormat};
 
 /// `wattle certificate …`.
 #[derive(Debug, Subcommand)]

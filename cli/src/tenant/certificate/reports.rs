@@ -11,10 +11,10 @@ use wattle_verdict::reports::matched::Matched;
 use wattle_words::moment::of_month;
 
 use super::args::{DeliveriesArgs, MatchArgs};
-use crate::client::export::{Export, factors};
-use crate::client::failure::{Exit, Failure};
-use crate::client::folder;
-use crate::client::output::{Output, PageFormat, ReportFormat};
+use crate::shared::exports::export::{Export, factors};
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, PageFormat, ReportFormat};
 
 pub(super) fn run_match_report(args: &MatchArgs, output: &mut Output<'_>) -> Result<(), Failure> {
     output.check_format(args.format != PageFormat::Text)?;

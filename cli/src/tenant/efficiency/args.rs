@@ -10,8 +10,8 @@ use wattle_efficiency::switch_off::TestRequest;
 use wattle_market::units::Price;
 use wattle_words::amount;
 
-use crate::client::output::PageFormat;
-use crate::client::park::WhoArgs;
+use crate::shared::client::park::WhoArgs;
+use crate::shared::terminal::output::PageFormat;
 
 /// `wattle efficiency …`.
 #[derive(Debug, Subcommand)]

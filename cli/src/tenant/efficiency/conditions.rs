@@ -9,8 +9,8 @@ use wattle_efficiency::inputs::{Inputs, Measure};
 use wattle_files::limits::LIST_BYTES_MAX;
 use wattle_files::{DailyColumn, DailyTable, ReadOptions};
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::meter_file;
+use crate::shared::files::meter_file;
+use crate::shared::terminal::failure::{Exit, Failure};
 
 /// Adds tables and measures to what is known, and validates all of it.
 pub(super) fn read(

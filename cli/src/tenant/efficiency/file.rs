@@ -20,8 +20,8 @@ use wattle_words::shown;
 
 use super::args::EfficiencyReportArgs;
 use super::conditions;
-use crate::client::failure::Failure;
-use crate::client::{meter_file, published};
+use crate::shared::files::{meter_file, published};
+use crate::shared::terminal::failure::Failure;
 
 /// Published tariffs use China Standard Time. They are applied to the file's own wall clock.
 const OFFSET: i16 = 480;

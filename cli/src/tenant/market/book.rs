@@ -15,12 +15,12 @@ use wattle_words::moment::minute_text;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
-use crate::client::failure::Failure;
-use crate::client::market::{POLL_PAUSE, outlast_outage};
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::settings::Settings;
-use crate::client::time_argument::TimeRange;
+use crate::shared::arguments::time_argument::TimeRange;
+use crate::shared::client::market::{POLL_PAUSE, outlast_outage};
+use crate::shared::client::park::Park;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// `wattle book`.
 #[derive(Debug, ClapArgs)]

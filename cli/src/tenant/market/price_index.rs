@@ -6,10 +6,10 @@ use wattle_words::moment::day_and_time;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, PeriodArgs, parts};
-use crate::client::settings::Settings;
+use crate::shared::client::park::{Park, PeriodArgs, parts};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 pub(crate) fn run(
     args: &PeriodArgs,

@@ -10,13 +10,13 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 
-use crate::client::accounts::await_draft;
-use crate::client::failure::Failure;
-use crate::client::market::pool_history;
-use crate::client::output::Output;
-use crate::client::park::{Park, PeriodArgs, TENANT_KEY, parts};
-use crate::client::records::if_available;
-use crate::client::settings::Settings;
+use crate::shared::client::accounts::await_draft;
+use crate::shared::client::market::pool_history;
+use crate::shared::client::park::{Park, PeriodArgs, TENANT_KEY, parts};
+use crate::shared::client::records::if_available;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 #[derive(Serialize)]
 struct Report<'a> {

@@ -14,12 +14,12 @@ use wattle_words::document::Block;
 use wattle_words::table::Table;
 use wattle_words::{moment, shown};
 
-use crate::client::accounts::current_lines;
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, RangeArgs, parts};
-use crate::client::settings::Settings;
-use crate::client::trade_table::{side_text, table};
+use crate::shared::client::accounts::current_lines;
+use crate::shared::client::park::{Park, RangeArgs, parts};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::trade_table::{side_text, table};
 
 pub(crate) fn run(
     args: &RangeArgs,

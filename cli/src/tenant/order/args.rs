@@ -4,9 +4,9 @@ use clap::{ArgGroup, Args as ClapArgs, Subcommand, ValueEnum};
 use wattle_market::units::{Price, WattHours};
 use wattle_words::amount;
 
-use crate::client::order_name::OrderName;
-use crate::client::park::WhoArgs;
-use crate::client::time_argument::{Moment, TimeRange};
+use crate::shared::arguments::order_name::OrderName;
+use crate::shared::arguments::time_argument::{Moment, TimeRange};
+use crate::shared::client::park::WhoArgs;
 
 /// `wattle order …`.
 #[derive(Debug, Subcommand)]

@@ -10,11 +10,11 @@ use wattle_words::shown;
 
 use super::args::{CancelAllArgs, ChangeArgs};
 use super::{not_open, now, open_orders};
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, TENANT_KEY};
-use crate::client::review::Consent;
-use crate::client::review::Gate;
+use crate::shared::changes::review::Consent;
+use crate::shared::changes::review::Gate;
+use crate::shared::client::park::{Park, TENANT_KEY};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// Changes an open order's quantity or limit price, keeping whichever is not given.
 pub(super) fn change(

@@ -9,10 +9,10 @@ use wattle_office::plan::order::collateral;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::trade_table::side_text;
+use crate::shared::client::park::Park;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::trade_table::side_text;
 
 /// An order in a dry run, with its collateral.
 #[derive(Debug, Serialize)]

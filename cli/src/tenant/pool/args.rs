@@ -7,9 +7,9 @@ use wattle_formats::event::ScheduleEntry;
 use wattle_market::units::Price;
 use wattle_words::amount;
 
-use crate::client::park::WhoArgs;
-use crate::client::review::Consent;
-use crate::client::schedule;
+use crate::shared::arguments::schedule;
+use crate::shared::changes::review::Consent;
+use crate::shared::client::park::WhoArgs;
 
 /// `wattle pool …`.
 #[derive(Debug, Subcommand)]

@@ -11,15 +11,16 @@ use wattle_office::plan::pool::Participation;
 use wattle_words::shown;
 
 use super::args::{PoolScheduleArgs, PoolSetArgs};
-use crate::client::failure::Failure;
-use crate::client::market::pool_history;
-use crate::client::output::Output;
-use crate::client::park::{Park, TENANT_KEY};
-use crate::client::point::own_point;
-use crate::client::records::if_available;
-use crate::client::review::{Consent, Gate};
-use crate::client::settings::Settings;
-use crate::client::{accounts, schedule};
+use crate::shared::arguments::point::own_point;
+use crate::shared::arguments::schedule;
+use crate::shared::changes::review::{Consent, Gate};
+use crate::shared::client::accounts;
+use crate::shared::client::market::pool_history;
+use crate::shared::client::park::{Park, TENANT_KEY};
+use crate::shared::client::records::if_available;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 struct Change {
     point: PointId,

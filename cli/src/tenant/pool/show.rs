@@ -11,10 +11,10 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 
 use super::args::PoolShowArgs;
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::settings::Settings;
+use crate::shared::client::park::Park;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 #[derive(Debug, Serialize)]
 struct Instructions {

@@ -20,13 +20,14 @@ use wattle_words::terminal::line;
 use wattle_words::text::printable;
 
 use super::args::ReceiptVerifyArgs;
-use crate::client::export::{Export, ExportArgs};
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::settings::Settings;
-use crate::client::trust::{GENESIS_FILE, read_genesis};
-use crate::client::verified::read_policy;
-use crate::client::{folder, receipts};
+use crate::shared::client::receipts;
+use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
+use crate::shared::exports::export::{Export, ExportArgs};
+use crate::shared::exports::verified::read_policy;
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// How a proof begins (C2SP tlog-proof).
 const PROOF: &[u8] = b"c2sp.org/tlog-proof@v1\n";

@@ -4,10 +4,10 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
 
-use crate::client::export::ExportArgs;
-use crate::client::output::ReportFormat;
-use crate::client::park::RangeArgs;
-use crate::client::time_argument::Moment;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::client::park::RangeArgs;
+use crate::shared::exports::export::ExportArgs;
+use crate::shared::terminal::output::ReportFormat;
 
 /// `wattle statement`.
 #[derive(Debug, ClapArgs)]

@@ -30,12 +30,12 @@ use wattle_words::text::printable;
 
 use self::answer::MeterRegisters;
 use super::args::ExplainArgs;
-use crate::client::export::Export;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::{Output, details_hint};
-use crate::client::point::own_point;
-use crate::client::settings::Settings;
-use crate::client::verified::shortcut;
+use crate::shared::arguments::point::own_point;
+use crate::shared::exports::export::Export;
+use crate::shared::exports::verified::shortcut;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, details_hint};
 
 /// The explanation, and how far it can be relied on.
 #[derive(Debug, Serialize)]

@@ -8,13 +8,13 @@ use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Price, WattHours};
 use wattle_words::amount;
 
-use crate::client::export::ExportArgs;
-use crate::client::lease_terms::LeaseTerms;
-use crate::client::meter_setup::args::band_register;
-use crate::client::review::Consent;
-use crate::client::tariff_file::TariffPrices;
-use crate::client::time_argument::Moment;
-use crate::client::values::demand;
+use crate::shared::arguments::lease_terms::LeaseTerms;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::arguments::values::demand;
+use crate::shared::changes::meter_setup::args::band_register;
+use crate::shared::changes::review::Consent;
+use crate::shared::exports::export::ExportArgs;
+use crate::shared::files::tariff_file::TariffPrices;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CorrectCommand {
@@ -24,7 +24,7 @@ pub(crate) enum CorrectCommand {
         #[arg(long)]
         meter: u32,
         /// Transformer ratio, such as 400/5 or 80
-        #[arg(long, value_parser = crate::client::values::ratio)]
+        #[arg(long, value_parser = crate::shared::arguments::values::ratio)]
         ratio: Ratio,
         /// Start of the first corrected interval
         #[arg(long, value_name = "TIME")]

@@ -20,10 +20,10 @@ use wattle_words::document::Document;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
-use crate::client::export::{Export, ExportArgs, verification_note};
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::{Output, PageFormat};
-use crate::client::replay;
+use crate::shared::exports::export::{Export, ExportArgs, verification_note};
+use crate::shared::exports::replay;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, PageFormat};
 
 #[derive(Debug, Serialize)]
 struct CheckResult {

@@ -9,11 +9,11 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::record::CORRECTION_BYTES_MAX;
 use wattle_office::plan::correction::sequence;
 
-use crate::client::failure::Failure;
-use crate::client::folder;
-use crate::client::park::Park;
-use crate::client::records::{CORRECTION_FILE_BYTES_MAX, corrections_directory};
-use crate::client::replacement::{store, takes_records};
+use crate::shared::changes::replacement::{store, takes_records};
+use crate::shared::client::park::Park;
+use crate::shared::client::records::{CORRECTION_FILE_BYTES_MAX, corrections_directory};
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::Failure;
 
 /// The extension of a file that has been recorded in the ledger.
 const IMPORTED: &str = "imported";

@@ -14,13 +14,13 @@ use wattle_office::plan::tenancy;
 use wattle_office::readings::demand;
 
 use super::args::{CorrectArgs, CorrectCommand};
-use crate::client::billing_rules::{self, installed_meter, period, rules};
-use crate::client::failure::Failure;
-use crate::client::meter_setup::args::all_bands;
-use crate::client::park::Park;
+use crate::shared::changes::billing_rules::{self, installed_meter, period, rules};
+use crate::shared::changes::meter_setup::args::all_bands;
+use crate::shared::client::park::Park;
+use crate::shared::terminal::failure::Failure;
 
-use crate::client::participant;
-use crate::client::tariff_file::tariff_prices;
+use crate::shared::arguments::participant;
+use crate::shared::files::tariff_file::tariff_prices;
 
 pub(super) fn parse<'a>(
     command: &'a CorrectCommand,

@@ -9,8 +9,8 @@ use wattle_market::units::Money;
 use wattle_reports::payment::Date;
 use wattle_words::amount;
 
-use crate::client::output::ReportFormat;
-use crate::client::review::Consent;
+use crate::shared::changes::review::Consent;
+use crate::shared::terminal::output::ReportFormat;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum DocumentCommand {

@@ -14,11 +14,12 @@ use wattle_words::text::printable;
 
 use super::Books;
 use super::args::BankArgs;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::{Park, TREASURER_KEY};
-use crate::client::review::{ConfirmedAction, Consent, Gate};
-use crate::client::{layout, meter_file, participant};
+use crate::shared::arguments::participant;
+use crate::shared::changes::review::{ConfirmedAction, Consent, Gate};
+use crate::shared::client::park::{Park, TREASURER_KEY};
+use crate::shared::files::{layout, meter_file};
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 pub(super) fn run(
     args: &BankArgs,

@@ -23,12 +23,12 @@ use wattle_words::text::printable;
 
 use super::Books;
 use super::args::FilesArgs;
-use crate::client::failure::{Exit, Failure};
-use crate::client::folder;
-use crate::client::output::Output;
-use crate::client::records::{NodeRecords, if_available};
-use crate::client::restore;
-use crate::client::settings::Settings;
+use crate::shared::client::records::{NodeRecords, if_available};
+use crate::shared::client::restore;
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// What was written.
 #[derive(Serialize)]
@@ -103,7 +103,7 @@ pub(super) fn drafts(
     books: &Books<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let draft = crate::client::accounts::draft(&books.client, None)?;
+    let draft = crate::shared::client::accounts::draft(&books.client, None)?;
     let mut open = draft.months.iter().map(|month| month.status.month);
     let month = open
         .find(|month| args.month.is_none_or(|wanted| wanted == *month))

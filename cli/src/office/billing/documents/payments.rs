@@ -12,11 +12,11 @@ use wattle_words::text::printable;
 
 use super::Books;
 use super::args::{PaymentChange, PaymentCommand};
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::{Park, TREASURER_KEY};
-use crate::client::participant;
-use crate::client::review::{self, Consent, Gate};
+use crate::shared::arguments::participant;
+use crate::shared::changes::review::{self, Consent, Gate};
+use crate::shared::client::park::{Park, TREASURER_KEY};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 #[derive(Serialize)]
 struct PaymentRow<'a> {

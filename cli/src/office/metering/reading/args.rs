@@ -7,9 +7,9 @@ use tr::tr;
 use wattle_market::units::WattHours;
 use wattle_words::amount;
 
-use crate::client::replacement::ReplaceArgs;
-use crate::client::review::Consent;
-use crate::client::time_argument::Moment;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::changes::replacement::ReplaceArgs;
+use crate::shared::changes::review::Consent;
 
 /// `wattle reading …`.
 #[derive(Debug, Subcommand)]

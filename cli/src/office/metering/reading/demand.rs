@@ -9,10 +9,10 @@ use wattle_formats::registration::MeterId;
 use wattle_office::plan::demand::{DemandEntry, of_registers};
 use wattle_office::readings::demand::{Demand, DemandRegister, Status, registers};
 
-use crate::client::failure::Failure;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::records::with_records;
-use crate::client::review::ConfirmedAction;
+use crate::shared::changes::review::ConfirmedAction;
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::client::records::with_records;
+use crate::shared::terminal::failure::Failure;
 
 /// The registers of a sheet, and the registrar's key if it is at hand.
 pub(super) struct Demands {

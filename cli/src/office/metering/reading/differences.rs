@@ -9,11 +9,11 @@ use wattle_office::readings::correction_reason;
 use wattle_office::review::Effect;
 
 use super::args::ImportArgs;
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::replacement::{self, AvailableKeys};
-use crate::client::review::{self, Consent, Gate};
+use crate::shared::changes::replacement::{self, AvailableKeys};
+use crate::shared::changes::review::{self, Consent, Gate};
+use crate::shared::client::park::Park;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// The result of handling a file's differences.
 #[derive(Default)]

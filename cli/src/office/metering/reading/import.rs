@@ -33,17 +33,17 @@ use super::demand::Demands;
 use super::profile::Profile;
 use super::remedy::remedy;
 use super::{differences, meters};
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::records::{self, NodeRecords, with_records};
-use crate::client::review::ConfirmedAction;
-use crate::client::review::Consent;
-use crate::client::review::{Gate, confirm_doubts};
-use crate::client::stage::outcome_stage;
-use crate::client::verified::progress;
-use crate::client::{layout, meter_file};
 use crate::office::metering::typed_reading::waiting;
+use crate::shared::changes::review::ConfirmedAction;
+use crate::shared::changes::review::Consent;
+use crate::shared::changes::review::{Gate, confirm_doubts};
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::client::records::{self, NodeRecords, with_records};
+use crate::shared::exports::verified::progress;
+use crate::shared::files::{layout, meter_file};
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::stage::outcome_stage;
 
 /// The result of importing one series.
 #[derive(Debug, Serialize)]

@@ -6,7 +6,7 @@ use wattle_files::{MeterFile, Series};
 use wattle_formats::registration::{MeterId, MeterKind};
 use wattle_office::readings::meters::{Claims, Mapping, find};
 
-use crate::client::failure::Failure;
+use crate::shared::terminal::failure::Failure;
 
 /// The most series that a message lists.
 const NAMED_MAX: usize = 8;

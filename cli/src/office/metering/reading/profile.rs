@@ -8,8 +8,8 @@ use wattle_files::{ReadOptions, Series};
 use wattle_formats::registration::MeterId;
 
 use super::args::ImportArgs;
-use crate::client::failure::Failure;
-use crate::client::{folder, meter_file};
+use crate::shared::files::{folder, meter_file};
+use crate::shared::terminal::failure::Failure;
 
 const HEADING: &str = "# Wattle import profile: one --as option or map:NAME=ID per line";
 

@@ -7,7 +7,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_office::readings::{Cause, Problem};
 use wattle_words::moment::plain_text;
 
-use crate::client::failure::Failure;
+use crate::shared::terminal::failure::Failure;
 
 impl From<Problem> for Failure {
     fn from(problem: Problem) -> Failure {

@@ -13,10 +13,10 @@ use wattle_words::text::printable;
 use super::args::{ImportArgs, WatchArgs};
 use super::import;
 use super::profile::Profile;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::Park;
-use crate::client::settings::Settings;
+use crate::shared::client::park::Park;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// The polling interval. A file that is unchanged between two scans counts as complete.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);

@@ -13,7 +13,7 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::Price;
 
 use super::*;
-use crate::client::registry_fixture::{registry, status};
+use crate::shared::client::registry_fixture::{registry, status};
 
 const NOW_MS: u64 = 1_800_000_000_000;
 

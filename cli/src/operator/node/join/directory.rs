@@ -8,16 +8,16 @@ use tr::tr;
 use wattle_formats::hex;
 use wattle_formats::registration::NodeId;
 
-use crate::client::authority::request::{Request, api_key, certificate_file};
-use crate::client::failure::{Exit, Failure};
-use crate::client::node_config::{CONFIG_FILE, NodeConfig};
-use crate::client::node_file::NodeFile;
-use crate::client::park::REGISTRAR_KEY;
-use crate::client::settings::Settings;
-use crate::client::trust::GENESIS_FILE;
-use crate::client::{folder, secret};
 use crate::operator::node::args::NodeInitArgs;
 use crate::operator::node::init::{self, API_KEY, KEYS_FOLDER, RECORD_FILE};
+use crate::shared::client::park::REGISTRAR_KEY;
+use crate::shared::client::trust::GENESIS_FILE;
+use crate::shared::files::settings::Settings;
+use crate::shared::files::{folder, secret};
+use crate::shared::machines::authority::request::{Request, api_key, certificate_file};
+use crate::shared::machines::node_config::{CONFIG_FILE, NodeConfig};
+use crate::shared::machines::node_file::NodeFile;
+use crate::shared::terminal::failure::{Exit, Failure};
 
 /// Collects an old node's files, and then becomes `retired-N`.
 const RETIRING: &str = "retiring";

@@ -9,12 +9,12 @@ use tr::tr;
 use wattle_client::api::Status;
 use wattle_formats::registration::NodeId;
 
-use crate::client::enrollment::office::is_member;
-use crate::client::enrollment::transfer;
-use crate::client::failure::{Exit, Failure};
-use crate::client::folder;
-use crate::client::node_config::{CONFIG_FILE, NodeConfig};
-use crate::client::settings::Settings;
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::machines::enrollment::office::is_member;
+use crate::shared::machines::enrollment::transfer;
+use crate::shared::machines::node_config::{CONFIG_FILE, NodeConfig};
+use crate::shared::terminal::failure::{Exit, Failure};
 
 /// The directory of the packaged service.
 pub(in crate::operator) const SERVICE_DIR: &str = "/var/lib/wattle";

@@ -16,13 +16,14 @@ use wattle_market::units::Price;
 use wattle_words::{amount, display_name, moment, shown};
 
 use super::args::{Answer, FirstMonth, SetupArgs};
-use crate::client::failure::{Exit, Failure};
-use crate::client::park::REGISTRAR_KEY;
-use crate::client::settings::Settings;
-use crate::client::trust::GENESIS_FILE;
-use crate::client::{folder, question};
 use crate::operator::node::args::NodeInitArgs;
 use crate::operator::node::join::service::SERVICE_DIR;
+use crate::shared::client::park::REGISTRAR_KEY;
+use crate::shared::client::trust::GENESIS_FILE;
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::question;
 
 pub(super) const FILE: &str = "setup.json";
 

@@ -15,14 +15,15 @@ use wattle_words::shown;
 use super::mirror::{self, Mirror};
 use super::summary::BackupSummary;
 use super::{Setup, answers, process, sudo};
-use crate::client::backup::Continuous;
-use crate::client::failure::{Exit, Failure};
-use crate::client::node_config::CONFIG_FILE;
-use crate::client::restore::replay;
-use crate::client::review::warn;
-use crate::client::settings::OUTBOX_FOLDER;
-use crate::client::trust::{GENESIS_FILE, read_genesis};
-use crate::client::{folder, messages};
+use crate::shared::changes::review::warn;
+use crate::shared::client::restore::replay;
+use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
+use crate::shared::exports::backup::Continuous;
+use crate::shared::files::folder;
+use crate::shared::files::settings::OUTBOX_FOLDER;
+use crate::shared::machines::node_config::CONFIG_FILE;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::messages;
 
 const POSITION_FILE: &str = "backup-position.json";
 /// Lists the office's events that a newer backup lacks.

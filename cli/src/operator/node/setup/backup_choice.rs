@@ -8,10 +8,11 @@ use wattle_client::system;
 use wattle_words::shown;
 
 use super::{Setup, mirror, sudo};
-use crate::client::backup::{backups_in, forget_destinations};
-use crate::client::failure::Failure;
-use crate::client::trust::{GENESIS_FILE, read_genesis};
-use crate::client::{folder, question};
+use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
+use crate::shared::exports::backup::{backups_in, forget_destinations};
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::question;
 
 const PROPOSED_NAME: &str = "wattle-backup";
 /// Where desktops mount other disks, directly or below the user's name.

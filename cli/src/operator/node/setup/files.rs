@@ -12,14 +12,15 @@ use wattle_formats::hex;
 use wattle_words::{display_name, shown};
 
 use super::Setup;
-use crate::client::authority::{Authority, NODE_DAYS, certificate_file};
-use crate::client::failure::{Exit, Failure};
-use crate::client::node_config::CONFIG_FILE;
-use crate::client::trust::GENESIS_FILE;
-use crate::client::{folder, messages};
 use crate::operator::node::args::NodeInitArgs;
 use crate::operator::node::init::RECORD_FILE;
 use crate::operator::node::join::directory;
+use crate::shared::client::trust::GENESIS_FILE;
+use crate::shared::files::folder;
+use crate::shared::machines::authority::{Authority, NODE_DAYS, certificate_file};
+use crate::shared::machines::node_config::CONFIG_FILE;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::messages;
 
 /// Holds a new park's files until all of them exist.
 const STAGING: &str = "founding";

@@ -14,9 +14,9 @@ use super::Setup;
 use super::answers::Progress;
 use super::backup::Rounds;
 use super::process::{self, Node};
-use crate::client::backup::FOLLOW_PAUSE;
-use crate::client::failure::Failure;
-use crate::client::folder;
+use crate::shared::exports::backup::FOLLOW_PAUSE;
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::Failure;
 
 /// Has the keeper's process ID, and is locked while it runs.
 const LOCK_FILE: &str = "backup.lock";

@@ -10,8 +10,8 @@ use std::time::SystemTime;
 use wattle_client::durable;
 use wattle_formats::hash::sha256;
 
-use crate::client::failure::Failure;
-use crate::client::folder;
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::Failure;
 
 /// Holds the keys whose passphrase was forgotten.
 pub(super) const LOCKED_KEYS: &str = "locked-keys";

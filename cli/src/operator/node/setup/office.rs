@@ -17,10 +17,11 @@ use wattle_words::moment::minute_text;
 use super::Setup;
 use super::process::{self, Node};
 use super::summary::TenantInvitation;
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::review::{self, derived};
-use crate::client::{accounts, messages, question};
+use crate::shared::changes::review::{self, derived};
+use crate::shared::client::accounts;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::{messages, question};
 
 const POLL: Duration = Duration::from_secs(1);
 

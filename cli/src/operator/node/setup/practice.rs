@@ -7,8 +7,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_words::moment::plain_text;
 
 use super::Setup;
-use crate::client::failure::Failure;
-use crate::client::folder;
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::Failure;
 
 pub(super) const READINGS_FILE: &str = "readings.csv";
 const TENANTS_FILE: &str = "tenants.csv";

@@ -11,12 +11,12 @@ use wattle_client::system;
 use wattle_formats::registration::NodeId;
 use wattle_words::shown;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::folder;
-use crate::client::node_config::CONFIG_FILE;
-use crate::client::settings::Settings;
-use crate::client::trust::{GENESIS_FILE, read_genesis};
 use crate::operator::node::join::service;
+use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::machines::node_config::CONFIG_FILE;
+use crate::shared::terminal::failure::{Exit, Failure};
 
 /// The node's messages since its latest start.
 const LOG_FILE: &str = "wattled.log";

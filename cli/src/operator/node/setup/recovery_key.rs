@@ -11,10 +11,11 @@ use wattle_formats::registration::Role;
 use super::backup_choice::is_inside;
 use super::mirror::{self, LOCKED_KEYS};
 use super::{Setup, office};
-use crate::client::exposed_keys::Exposure;
-use crate::client::failure::Failure;
-use crate::client::park::Park;
-use crate::client::{folder, messages, question, secret};
+use crate::shared::client::park::Park;
+use crate::shared::files::{folder, secret};
+use crate::shared::machines::exposed_keys::Exposure;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::{messages, question};
 
 /// The key's name in a directory that the user gives.
 const FILE: &str = "wattle-recovery.pem";

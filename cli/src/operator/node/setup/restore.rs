@@ -19,17 +19,18 @@ use super::backup::{Folder, Position};
 use super::rewind::HISTORY;
 use super::summary::RestoreSummary;
 use super::{Setup, files, lock, office, process, recovery_key, unlock};
-use crate::client::backup::backups_in;
-use crate::client::backup::source::Source;
-use crate::client::failure::{Exit, Failure};
-use crate::client::node_config::CONFIG_FILE;
-use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::client::restore::rejected;
-use crate::client::review::warn;
-use crate::client::settings::Settings;
-use crate::client::trust::GENESIS_FILE;
-use crate::client::{folder, messages, question, secret};
 use crate::operator::node::join::{directory, service};
+use crate::shared::changes::review::warn;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::shared::client::restore::rejected;
+use crate::shared::client::trust::GENESIS_FILE;
+use crate::shared::exports::backup::backups_in;
+use crate::shared::exports::backup::source::Source;
+use crate::shared::files::settings::Settings;
+use crate::shared::files::{folder, secret};
+use crate::shared::machines::node_config::CONFIG_FILE;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::{messages, question};
 
 /// Holds the new node until it is complete.
 const STAGING: &str = "restoring";

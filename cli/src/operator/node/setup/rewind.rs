@@ -17,8 +17,10 @@ use wattle_words::shown;
 use super::args::SetupArgs;
 use super::backup::Folder;
 use super::{Setup, lock, process, restore};
-use crate::client::failure::{Exit, Failure};
-use crate::client::{folder, question, verified};
+use crate::shared::exports::verified;
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::question;
 
 /// A file in the node's directory that describes itself, in a way that no copy of it does.
 const STAMP_FILE: &str = "original";

@@ -15,14 +15,14 @@ use super::answers::{self, NODE_FOLDER, Progress};
 use super::args::SetupArgs;
 use super::backup::Folder;
 use super::{Setup, mirror, process};
-use crate::client::backup::backups_in;
-use crate::client::failure::{Exit, Failure};
-use crate::client::folder;
-use crate::client::node_config::CONFIG_FILE;
-use crate::client::settings::Settings;
-use crate::client::trust::GENESIS_FILE;
 use crate::operator::node::init::RECORD_FILE;
 use crate::operator::node::join::{directory, service};
+use crate::shared::client::trust::GENESIS_FILE;
+use crate::shared::exports::backup::backups_in;
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::machines::node_config::CONFIG_FILE;
+use crate::shared::terminal::failure::{Exit, Failure};
 
 /// Where the packaged backup writes by default.
 pub(super) const SERVICE_BACKUP: &str = "/var/backups/wattle";

@@ -10,8 +10,10 @@ use wattle_words::shown;
 
 use super::ParkInitArgs;
 use super::settings_file::SettingsFile;
-use crate::client::failure::Failure;
-use crate::client::{published, review, typed_tariff};
+use crate::shared::arguments::typed_tariff;
+use crate::shared::changes::review;
+use crate::shared::files::published;
+use crate::shared::terminal::failure::Failure;
 
 /// What is known of where the park is.
 pub(super) struct Locality {

@@ -11,10 +11,10 @@ use wattle_formats::registration::RuleSet;
 use wattle_market::units::Price;
 use wattle_words::amount;
 
-use crate::client::failure::Failure;
-use crate::client::folder;
-use crate::client::rule_sets::founding;
-use crate::client::time_argument::Moment;
+use crate::shared::arguments::rule_sets::founding;
+use crate::shared::arguments::time_argument::Moment;
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::Failure;
 
 /// The flags of `wattle park init` by their names with underscores. Prices and the factor are
 /// strings, as on the command line: a TOML number would be a float.

@@ -20,13 +20,13 @@ use wattle_words::moment::interval_text;
 use wattle_words::terminal::padded;
 
 use super::NETWORK_KEY_FILE;
-use crate::client::authority::NewCertificate;
-use crate::client::failure::Failure;
-use crate::client::output::Output;
-use crate::client::park::REGULATOR_KEY;
-use crate::client::published;
-use crate::client::rule_sets::RulesArg;
-use crate::client::trust::GENESIS_FILE;
+use crate::shared::arguments::rule_sets::RulesArg;
+use crate::shared::client::park::REGULATOR_KEY;
+use crate::shared::client::trust::GENESIS_FILE;
+use crate::shared::files::published;
+use crate::shared::machines::authority::NewCertificate;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
 
 /// The summary of a new park.
 #[derive(Debug, Serialize)]

@@ -14,7 +14,7 @@ use wattle_words::moment::interval_text;
 use wattle_words::table::Table;
 use wattle_words::terminal::shortened;
 
-use crate::client::values::number;
+use crate::shared::arguments::values::number;
 
 /// The maximum width of a participant's name and ID.
 const WHOSE_COLUMNS: usize = 20;
@@ -389,7 +389,7 @@ fn power(watts: u32) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client::registry_fixture::registry;
+    use crate::shared::client::registry_fixture::registry;
     use serde_json::json;
     use wattle_formats::keys::PublicKey;
 

@@ -12,12 +12,12 @@ use wattle_formats::recovery::{Operation, Request};
 use wattle_formats::registration::Role;
 use zeroize::Zeroizing;
 
-use crate::client::failure::Failure;
-use crate::client::output::short;
-use crate::client::park::{Park, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY, meter_key};
-use crate::client::records::if_available;
-use crate::client::{folder, secret};
 use crate::operator::recovery::state;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY, meter_key};
+use crate::shared::client::records::if_available;
+use crate::shared::files::{folder, secret};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::short;
 
 pub(super) struct Replacer<'a> {
     park: &'a Park<'a>,

@@ -7,10 +7,10 @@ use wattle_office::plan::replacement::{Replace, Replacement, kept};
 use wattle_office::plan::tenants::{ListPlan, correction_reason};
 
 use super::super::args::RegistryImportArgs;
-use crate::client::failure::Failure;
-use crate::client::park::Park;
-use crate::client::replacement::{self, AvailableKeys};
-use crate::client::review::{ConfirmedAction, Consent};
+use crate::shared::changes::replacement::{self, AvailableKeys};
+use crate::shared::changes::review::{ConfirmedAction, Consent};
+use crate::shared::client::park::Park;
+use crate::shared::terminal::failure::Failure;
 
 #[derive(Default)]
 pub(super) struct Changes {

@@ -8,10 +8,10 @@ use wattle_client::keyfile;
 use wattle_formats::keys::{PublicKey, SigningKey};
 use zeroize::Zeroizing;
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::park::REGISTRAR_KEY;
-use crate::client::secret;
-use crate::client::settings::Settings;
+use crate::shared::client::park::REGISTRAR_KEY;
+use crate::shared::files::secret;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
 
 pub(super) struct Keys<'a> {
     settings: &'a Settings,

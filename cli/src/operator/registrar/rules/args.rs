@@ -9,14 +9,14 @@ use wattle_formats::registration::Ratio;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::amount::{self, percent};
 
-use crate::client::meter_setup::args::MeterRatioArgs;
-use crate::client::meter_setup::args::band_register;
-use crate::client::review::Consent;
-use crate::client::review::ReviewArgs;
-use crate::client::rule_sets::RulesArg;
-use crate::client::time_argument::{Moment, Month};
-use crate::client::values::{demand, ratio};
 use crate::operator::registrar::capacity::{CapacityCommand, GreenCommand, GridCommand};
+use crate::shared::arguments::rule_sets::RulesArg;
+use crate::shared::arguments::time_argument::{Moment, Month};
+use crate::shared::arguments::values::{demand, ratio};
+use crate::shared::changes::meter_setup::args::MeterRatioArgs;
+use crate::shared::changes::meter_setup::args::band_register;
+use crate::shared::changes::review::Consent;
+use crate::shared::changes::review::ReviewArgs;
 
 /// `wattle registrar certificate …`.
 #[derive(Debug, Subcommand)]

@@ -11,10 +11,10 @@ use wattle_office::plan::reading_rule::{self, RuleChange};
 use wattle_office::review::Impact;
 
 use super::super::args::{StartArgs, Switch};
-use crate::client::failure::Failure;
-use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::records::NodeRecords;
-use crate::client::restore::nodes_too_old;
+use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::client::records::NodeRecords;
+use crate::shared::client::restore::nodes_too_old;
+use crate::shared::terminal::failure::Failure;
 
 #[derive(Default)]
 pub(super) struct HandReadings {

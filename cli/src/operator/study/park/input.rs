@@ -12,12 +12,12 @@ use wattle_words::shown;
 
 use super::files::{self, Source};
 use super::{Park, balance, is_named, names, plants};
-use crate::client::failure::Failure;
-use crate::client::question::is_possible;
-use crate::client::settings::Settings;
-use crate::client::{layout, meter_file};
 use crate::operator::study::args::StudyArgs;
 use crate::operator::study::prices::Prices;
+use crate::shared::files::settings::Settings;
+use crate::shared::files::{layout, meter_file};
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::question::is_possible;
 
 /// Within these limits, a study needs less than 1 GB of memory.
 const BYTES_MAX: u64 = 256 << 20;

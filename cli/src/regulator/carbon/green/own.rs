@@ -12,13 +12,13 @@ use wattle_reports::footprint::Footprint;
 use wattle_reports::labels::extent_text;
 use wattle_verdict::reports::green::{Green, Origin};
 
-use crate::client::accounts;
-use crate::client::export::of_year;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::{Output, ReportFormat};
-use crate::client::park::Park;
-use crate::client::settings::Settings;
 use crate::regulator::carbon::args::CarbonOwnArgs;
+use crate::shared::client::accounts;
+use crate::shared::client::park::Park;
+use crate::shared::exports::export::of_year;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::{Output, ReportFormat};
 
 /// The node calculates one month at a time. This is the most times that it is polled meanwhile.
 const ASKED_MAX: usize = 200;

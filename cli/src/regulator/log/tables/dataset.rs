@@ -18,10 +18,10 @@ use wattle_region::tables::parquet::ParquetWriter;
 use wattle_region::tables::{Reader, Registrations, Row, TABLES, Table};
 use wattle_verify::Verified;
 
-use crate::client::failure::Failure;
-use crate::client::folder;
 use crate::regulator::log::args::{TableFormat, TablesArgs};
 use crate::regulator::log::view::must_not_exist;
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::Failure;
 
 /// U+FEFF in UTF-8. Without it Excel takes a file for one in the system's own encoding.
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();

@@ -11,9 +11,10 @@ use wattle_verdict::dropped::{self, DroppedEntry};
 use wattle_verify::claim::{Claim, Status};
 use wattle_verify::{recovery, verify};
 
-use crate::client::failure::{Exit, Failure};
-use crate::client::verified::{self, progress};
-use crate::client::{folder, review};
+use crate::shared::changes::review;
+use crate::shared::exports::verified::{self, progress};
+use crate::shared::files::folder;
+use crate::shared::terminal::failure::{Exit, Failure};
 
 pub(super) struct EarlierCheckpoint<'a> {
     path: &'a Path,

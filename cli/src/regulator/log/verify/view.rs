@@ -20,10 +20,10 @@ use wattle_words::terminal::{line, paragraph};
 use wattle_words::text::printable;
 
 use super::{write_claims, write_not_covered};
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::verified::{progress, verdict};
 use crate::regulator::log::args::VerifyArgs;
+use crate::shared::exports::verified::{progress, verdict};
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
 
 /// What is printed with `--json`.
 #[derive(Serialize)]

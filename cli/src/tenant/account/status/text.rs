@@ -18,8 +18,8 @@ use wattle_words::terminal::{line, paragraph};
 use wattle_words::text::printable;
 
 use super::{Month, Overview};
-use crate::client::park::Park;
-use crate::client::trade_table;
+use crate::shared::client::park::Park;
+use crate::shared::terminal::trade_table;
 
 pub(super) fn write(
     writer: &mut dyn Write,

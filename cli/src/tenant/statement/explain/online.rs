@@ -15,13 +15,13 @@ use wattle_reports::statement::is_unposted;
 use wattle_words::terminal::paragraph;
 
 use super::answer::{self, MeterRegisters};
-use crate::client::accounts::current_lines;
-use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
-use crate::client::park::{Park, WhoArgs};
-use crate::client::point::own_point;
-use crate::client::settings::Settings;
-use crate::client::trade_table;
+use crate::shared::arguments::point::own_point;
+use crate::shared::client::accounts::current_lines;
+use crate::shared::client::park::{Park, WhoArgs};
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::trade_table;
 use crate::tenant::statement::args::ExplainArgs;
 
 /// Everything that the node reports about the amount.

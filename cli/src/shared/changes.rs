@@ -1,0 +1,8 @@
+//! Checks and confirms a change before it is signed.
+
+pub(crate) mod billing_rules;
+pub(crate) mod export_price;
+pub(crate) mod meter_setup;
+pub(crate) mod replacement;
+pub(crate) mod review;
+pub(crate) mod start_plan;

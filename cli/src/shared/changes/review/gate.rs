@@ -1,0 +1,384 @@
+//! The only way from a plan to a signature: review it, show it, ask, and sign.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use tr::tr;
+use wattle_client::api::Registry;
+use wattle_formats::event::Action;
+use wattle_formats::keys::SigningKey;
+use wattle_formats::record::Record;
+use wattle_formats::registration::{MeterId, Registration};
+use wattle_office::plan::{Doubt, DoubtCode, Plan, Refusal, derive};
+use wattle_office::review::{self, Effect, Impact, Reviewed};
+use wattle_words::terminal;
+use wattle_words::text::printable;
+
+use super::{Consent, confirm_doubts, remedy, warn};
+use crate::shared::client::park::{Park, RecordedEvent};
+use crate::shared::client::records::NodeRecords;
+use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::output::Output;
+use crate::shared::terminal::question;
+
+/// No text that the ledger accepts is wider than this.
+const PREVIEW_COLUMNS_MAX: usize = 400;
+
+/// Reviews plans for one signer.
+pub(crate) struct Gate<'a> {
+    park: &'a Park<'a>,
+    registry: &'a Registry,
+    consent: Consent,
+    /// Reads the records, and signs unless the caller does. A dry run needs none.
+    key: Option<SigningKey>,
+    /// The keys that read and sign the values of single meters.
+    meter_keys: BTreeMap<MeterId, SigningKey>,
+    question: Option<String>,
+    /// One for each action, if a rejection of one does not hold up the others.
+    labels: Option<Vec<String>>,
+    is_follow_up: bool,
+    is_strict: bool,
+}
+
+/// An action that has passed the gate.
+#[derive(Debug, Clone)]
+pub(crate) struct ConfirmedAction(Action);
+
+impl<'a> Gate<'a> {
+    /// Uses `--key`, or the key with this name in the data directory.
+    pub(crate) fn new(
+        park: &'a Park<'a>,
+        registry: &'a Registry,
+        consent: Consent,
+        key_name: &str,
+    ) -> Result<Gate<'a>, Failure> {
+        let key = if consent.dry_run {
+            park.key(key_name).ok()
+        } else {
+            Some(park.key(key_name)?)
+        };
+        Ok(Gate::with_key(park, registry, consent, key))
+    }
+
+    /// Uses a key that was read already.
+    pub(crate) fn with_key(
+        park: &'a Park<'a>,
+        registry: &'a Registry,
+        consent: Consent,
+        key: impl Into<Option<SigningKey>>,
+    ) -> Gate<'a> {
+        Gate {
+            park,
+            registry,
+            consent,
+            key: key.into(),
+            meter_keys: BTreeMap::new(),
+            question: None,
+            labels: None,
+            is_follow_up: false,
+            is_strict: false,
+        }
+    }
+
+    /// For actions that follow from a decision which the user has already made, such as the
+    /// agent's orders. It shows only new doubts, asks nothing and drafts no bills.
+    pub(crate) fn follow_up(
+        park: &'a Park<'a>,
+        registry: &'a Registry,
+        key: impl Into<Option<SigningKey>>,
+    ) -> Gate<'a> {
+        Gate {
+            is_follow_up: true,
+            ..Gate::with_key(park, registry, Consent::new(true, false), key)
+        }
+    }
+
+    /// Asks a terminal this question even if nothing is in doubt.
+    pub(crate) fn with_question(self, question: String) -> Gate<'a> {
+        let question = Some(question);
+        Gate { question, ..self }
+    }
+
+    /// For the independent items of a file, which are signed even if others are rejected. The
+    /// labels name the actions, in order.
+    pub(crate) fn for_items(self, labels: Vec<String>) -> Gate<'a> {
+        let labels = Some(labels);
+        Gate { labels, ..self }
+    }
+
+    /// Reads each of these meters with its own key.
+    pub(crate) fn with_meter_keys(self, meter_keys: BTreeMap<MeterId, SigningKey>) -> Gate<'a> {
+        Gate { meter_keys, ..self }
+    }
+
+    /// Lets a doubt stop a dry run too, as tenants' orders do.
+    pub(crate) fn strict(self) -> Gate<'a> {
+        let is_strict = true;
+        Gate { is_strict, ..self }
+    }
+
+    /// Reviews a plan, shows it and asks about it. Returns `None` in a dry run.
+    pub(crate) fn confirm(
+        &self,
+        plan: Plan,
+        output: &mut Output<'_>,
+    ) -> Result<Option<Vec<ConfirmedAction>>, Failure> {
+        // Fetching the park's state takes seconds, which a routine script should not wait for.
+        let tried_from = if self.is_follow_up {
+            None
+        } else if self.consent.dry_run {
+            Some(Impact::Routine)
+        } else if self.can_ask() {
+            Some(Impact::Addition)
+        } else {
+            Some(Impact::Replacement)
+        };
+        let records = NodeRecords::of_keys(
+            self.park,
+            self.registry,
+            self.key.as_ref(),
+            &self.meter_keys,
+        )?;
+        let office = self.park.office(self.registry);
+        let reviewed = records
+            .with_trial_from(tried_from)
+            .run(|records| review::review(plan, office, records))??;
+        self.confirm_reviewed(&reviewed, output)
+    }
+
+    /// The same for a plan that is reviewed already.
+    pub(crate) fn confirm_reviewed(
+        &self,
+        reviewed: &Reviewed,
+        output: &mut Output<'_>,
+    ) -> Result<Option<Vec<ConfirmedAction>>, Failure> {
+        let Consent { yes, dry_run } = self.consent;
+        let obstacle = reviewed.obstacle().filter(|it| it.rule.is_some());
+        let stop = obstacle.filter(|it| self.stops_at(it, reviewed, output));
+        // A person is not asked about something that cannot be signed. A script hears first of a
+        // probable mistake, which is often the cause of the rejection.
+        if let Some(it) = stop.filter(|_| self.can_ask() || reviewed.rejected().is_none()) {
+            return Err(self.rejection(it, reviewed));
+        }
+        if !self.is_follow_up {
+            show(reviewed);
+        }
+        let is_new = |it: &&Doubt| !output.doubts.contains(it);
+        let new: Vec<Doubt> = reviewed.doubts().iter().filter(is_new).cloned().collect();
+        // `--yes` does not confirm a repeated reference, so that a script can be run again safely.
+        let is_repeated = new.iter().any(|it| it.code == DoubtCode::RepeatedReference);
+        let is_answered = yes && !is_repeated || dry_run && !self.is_strict;
+        confirm_doubts(&new, self.park.settings, is_answered)?;
+        if let Some(obstacle) = stop {
+            return Err(self.rejection(obstacle, reviewed));
+        }
+        output.doubts.extend(new);
+        if !self.is_follow_up && !reviewed.effect().is_empty() {
+            output.effect = Some(reviewed.effect().clone());
+        }
+        if dry_run {
+            return Ok(None);
+        }
+        if reviewed.doubts().is_empty() && !reviewed.actions().is_empty() {
+            self.agree(reviewed.effect())?;
+        }
+        if reviewed
+            .actions()
+            .iter()
+            .any(|it| derive::may_follow(it, self.registry))
+        {
+            self.park
+                .settings
+                .changed_from
+                .get_or_init(|| self.registry.clone());
+        }
+        let actions = reviewed.actions().iter().cloned();
+        Ok(Some(actions.map(ConfirmedAction).collect()))
+    }
+
+    /// Confirms a plan and signs it up to its first rejection. Returns the last outcome, or `None`
+    /// if nothing was signed.
+    pub(crate) fn sign(
+        &self,
+        plan: Plan,
+        output: &mut Output<'_>,
+    ) -> Result<Option<RecordedEvent>, Failure> {
+        match self.confirm(plan, output)?.zip(self.key.as_ref()) {
+            Some((actions, key)) => sign_all(actions, key, self.park),
+            None => Ok(None),
+        }
+    }
+
+    /// Confirms and signs a plan, and prints the outcome.
+    pub(crate) fn run(&self, plan: Plan, output: &mut Output<'_>) -> Result<(), Failure> {
+        match self.sign(plan, output)? {
+            Some(last) => remedy::print(&last, self.park, self.registry, output),
+            None => super::print_unsigned(output),
+        }
+    }
+
+    /// The same, with a sentence that says what changed.
+    pub(crate) fn run_saying(
+        &self,
+        plan: Plan,
+        done: &str,
+        output: &mut Output<'_>,
+    ) -> Result<(), Failure> {
+        match self.sign(plan, output)? {
+            Some(last) => last.print_with_message(done, output),
+            None => super::print_unsigned(output),
+        }
+    }
+
+    fn can_ask(&self) -> bool {
+        !self.consent.yes && question::is_possible(self.park.settings)
+    }
+
+    /// Whether to stop before signing. Otherwise a script gets the ledger's own outcome, unless
+    /// that would leave a change half done.
+    fn stops_at(&self, obstacle: &Refusal, reviewed: &Reviewed, output: &Output<'_>) -> bool {
+        if self.consent.dry_run || self.labels.is_some() || self.is_follow_up {
+            return self.consent.dry_run;
+        }
+        match reviewed.rejected().filter(|_| obstacle.remedy.is_none()) {
+            Some(index) => self.can_ask() || index > 0 && !self.consent.yes,
+            None => !output.is_json(),
+        }
+    }
+
+    fn rejection(&self, obstacle: &Refusal, reviewed: &Reviewed) -> Failure {
+        let failure = Failure::from(obstacle.clone());
+        let Some((index, rule)) = reviewed.rejected().zip(obstacle.rule) else {
+            return failure;
+        };
+        let action = &reviewed.actions()[index];
+        let next = remedy::remedy(action, rule, self.park, self.registry);
+        let failure = match next.filter(|_| obstacle.remedy.is_none()) {
+            Some(next) => failure.with_next(next),
+            None => failure,
+        };
+        match self.labels.iter().flatten().nth(index) {
+            Some(label) => failure.with_subject(label),
+            None => failure,
+        }
+    }
+
+    /// Lets the user at a terminal decline what was just shown, if it is binding or changes a bill.
+    fn agree(&self, effect: &Effect) -> Result<(), Failure> {
+        let default = || (!effect.bills.is_empty()).then(|| tr!("Sign this change?"));
+        let question = self.question.clone().or_else(default);
+        let ask = |question: String| question::ask_yes_no(self.park.settings, &question);
+        match question.filter(|_| self.can_ask()).and_then(ask) {
+            Some(false) => Err(Failure::usage(
+                tr!("nothing was signed"),
+                tr!("run the command again when you are ready"),
+            )),
+            _ => Ok(()),
+        }
+    }
+}
+
+impl ConfirmedAction {
+    pub(crate) fn action(&self) -> &Action {
+        &self.0
+    }
+
+    /// Joins confirmed registrations, so that one signature covers them.
+    pub(crate) fn joined(all: &[ConfirmedAction], items: Vec<Registration>) -> ConfirmedAction {
+        let actions = items.iter().cloned().map(Action::from);
+        assert!(actions.eq(all.iter().map(|it| it.0.clone())));
+        ConfirmedAction(Action::Register(items))
+    }
+
+    /// Signs and sends the action, and waits for its outcome.
+    pub(crate) fn sign(self, key: &SigningKey, park: &Park<'_>) -> Result<RecordedEvent, Failure> {
+        // The ledger would also accept the treasurer's key, but no bill would show the change.
+        if let Action::Record(record) = &self.0
+            && record.kind == Record::PAYMENT_OPTIONS
+            && record
+                .payment_options(park.role_of(&key.public())?)
+                .is_none()
+        {
+            return Err(Failure::usage(
+                tr!("only the registrar's own key can set the payment code"),
+                tr!(
+                    "run the command on the computer that has {}",
+                    "registrar.pem"
+                ),
+            ));
+        }
+
+        if park.settings.changed_from.get().is_some() {
+            park.settings.signer.get_or_init(|| key.clone());
+        }
+        let action = match self.0.as_submitted() {
+            Some((_, own)) if !park.enters_readings(&key.public()) => own,
+            _ => self.0,
+        };
+        park.submit_dated(key, action, park.status.park_time_ms)
+    }
+}
+
+impl Park<'_> {
+    /// Signs and sends an action that states no value, such as a cancellation or a new key.
+    pub(crate) fn submit_plain(
+        &self,
+        key: &SigningKey,
+        action: Action,
+    ) -> Result<RecordedEvent, Failure> {
+        ConfirmedAction(review::plain([action]).actions()[0].clone()).sign(key, self)
+    }
+
+    /// Reviews, signs and sends one action as [`Gate::follow_up`] does, from public records alone.
+    pub(crate) fn submit_follow_up(
+        &self,
+        key: &SigningKey,
+        action: Action,
+    ) -> Result<RecordedEvent, Failure> {
+        let registry = self.client.registry()?;
+        let output = &mut Output::new(false, io::sink());
+        let confirmed =
+            Gate::follow_up(self, &registry, None).confirm(Plan::of([action]), output)?;
+        let action = confirmed.into_iter().flatten().next();
+        action.expect("a follow-up is no dry run").sign(key, self)
+    }
+}
+
+/// Signs actions in order, up to the first that is rejected. Returns the last outcome.
+pub(crate) fn sign_all(
+    actions: impl IntoIterator<Item = ConfirmedAction>,
+    key: &SigningKey,
+    park: &Park<'_>,
+) -> Result<Option<RecordedEvent>, Failure> {
+    let mut last = None;
+    for action in actions {
+        if last.insert(action.sign(key, park)?).check().is_err() {
+            break;
+        }
+    }
+    Ok(last)
+}
+
+fn show(reviewed: &Reviewed) {
+    show_rows(reviewed.preview(), "");
+    let effect = reviewed.effect().rows();
+    if !effect.is_empty() {
+        inform!("{}", Effect::heading());
+        show_rows(&effect, "  ");
+    }
+    for note in reviewed.notes() {
+        inform!("{}", tr!("note: {}", printable(note)));
+    }
+    if let Some(refusal) = reviewed.obstacle().filter(|it| it.rule.is_none()) {
+        warn(&refusal.what);
+    }
+}
+
+fn show_rows(rows: &[(String, String)], indent: &str) {
+    let width = rows.iter().map(|(label, _)| terminal::width(label)).max();
+    for (label, value) in rows {
+        let padding = " ".repeat(width.unwrap_or(0) - terminal::width(label));
+        let value = terminal::shortened(&printable(value), PREVIEW_COLUMNS_MAX);
+        inform!("{indent}{}{padding}  {value}", printable(label));
+    }
+}

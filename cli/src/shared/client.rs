@@ -1,0 +1,13 @@
+//! The HTTP client: connects to a park's nodes, asks them, and sends them events.
+
+pub(crate) mod accounts;
+pub(crate) mod addresses;
+pub(crate) mod hand_readings;
+pub(crate) mod market;
+pub(crate) mod park;
+pub(crate) mod receipts;
+pub(crate) mod records;
+#[cfg(test)]
+pub(crate) mod registry_fixture;
+pub(crate) mod restore;
+pub(crate) mod trust;

@@ -1,0 +1,229 @@
+//! Fetches participants' accounts and bills.
+
+use tr::tr;
+use wattle_client::api::{Balance, Position};
+use wattle_client::api::{Days, Draft, SettledLine, Statement};
+use wattle_client::{Client, ClientError};
+use wattle_formats::browser::UnconfirmedDeposit;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::units::Money;
+use wattle_office::plan::documents::BillSource;
+use wattle_office::plan::payout;
+use wattle_office::{Park, Period};
+use wattle_reports::account::Customer;
+use wattle_reports::balance::AccountSummary;
+use wattle_reports::invoice::Bill;
+use wattle_reports::usage::{Settled, Totals};
+use wattle_words::moment::of_month;
+
+use crate::shared::client::park::parts;
+use crate::shared::terminal::failure::{Exit, Failure};
+
+/// Intervals per request, which bounds the response for participants with many points.
+const INTERVALS_AT_ONCE: u64 = DeliveryInterval::PER_DAY;
+
+/// One participant's account.
+pub(crate) fn customer(
+    client: &Client,
+    id: ParticipantId,
+    park: Park<'_>,
+) -> Result<Customer, ClientError> {
+    Ok(Customer::new(
+        client.invoices(id)?,
+        park.registry,
+        (park.today(), park.offset()),
+    ))
+}
+
+/// Every participant's account, which needs an administrative key.
+pub(crate) fn customers(client: &Client, park: Park<'_>) -> Result<Vec<Customer>, Failure> {
+    let mut all = Vec::new();
+    for participant in &park.registry.participants {
+        let customer = customer(client, participant.id, park)?;
+        if customer.invoices.account.is_none() {
+            return Err(Failure::new(
+                Exit::Failure,
+                tr!("the node runs an older version that does not list payments"),
+                tr!("upgrade the node, or choose another with --url"),
+            ));
+        }
+        all.push(customer);
+    }
+    Ok(all)
+}
+
+/// The draft of one participant, or of all.
+pub(crate) fn draft(client: &Client, participant: Option<ParticipantId>) -> Result<Draft, Failure> {
+    client.draft(participant)?.ok_or_else(|| {
+        Failure::usage(
+            tr!("draft bills need the billing rules"),
+            tr!("for charges so far, run: wattle statement"),
+        )
+    })
+}
+
+/// A month's bill or draft, unless the customer has no charges in it. With `all_lines`, a closed
+/// bill includes its settled intervals even if its quantities do not depend on them.
+pub(crate) fn bill(
+    client: &Client,
+    customer: &Customer,
+    month: LocalMonth,
+    draft: Option<&Draft>,
+    all_lines: bool,
+    park: Park<'_>,
+) -> Result<Option<Bill>, Failure> {
+    let invalid = || {
+        Failure::new(
+            Exit::Failure,
+            tr!("the node returned a bill whose items do not add up to its total"),
+            tr!("try another node with --url, and save an export as evidence: wattle export"),
+        )
+    };
+    let Some(source) = BillSource::select(customer, month, draft, park) else {
+        return Ok(None);
+    };
+    let period = of_month(month, park.offset()).ok_or_else(invalid)?;
+    let lines = (all_lines || source.needs_lines()).then(|| lines(client, customer.id, period));
+    let mut bill = source.bill(lines.transpose()?, park).ok_or_else(invalid)?;
+
+    if let Some(period) = bill.missing_days() {
+        bill.add_days(&daily_totals(client, customer.id, period)?);
+    }
+    Ok(Some(bill))
+}
+
+/// A participant's daily totals for a period of any length.
+pub(crate) fn daily_totals(
+    client: &Client,
+    participant: ParticipantId,
+    period: Period,
+) -> Result<Days, ClientError> {
+    parts(
+        period,
+        |from, to| client.days(participant, from, to),
+        |all, mut more| {
+            all.days.append(&mut more.days);
+            more.restatements
+                .retain(|change| !all.restatements.contains(change));
+            all.restatements.append(&mut more.restatements);
+            all.is_drafted |= more.is_drafted;
+            all.log = more.log;
+        },
+    )
+}
+
+/// A participant's settled lines for a period of any length.
+pub(crate) fn lines(
+    client: &Client,
+    participant: ParticipantId,
+    period: Period,
+) -> Result<Vec<SettledLine>, Failure> {
+    let mut lines = Vec::new();
+    statements(client, participant, period, |one| lines.extend(one.lines))?;
+    Ok(lines)
+}
+
+/// Waits until the node's draft is current, if an open month starts by `last`. Returns whether one
+/// does.
+pub(crate) fn await_draft(
+    client: &Client,
+    participant: Option<ParticipantId>,
+    last: DeliveryInterval,
+) -> Result<bool, ClientError> {
+    let months = client.billing(participant)?.unwrap_or_default().months;
+    Ok(months.iter().any(|open| open.first <= last) && client.draft(participant)?.is_some())
+}
+
+/// A participant's settled lines with all readings so far, as the draft bill has them.
+pub(crate) fn current_lines(
+    client: &Client,
+    participant: ParticipantId,
+    (from, to): Period,
+) -> Result<Vec<SettledLine>, Failure> {
+    if !await_draft(client, Some(participant), to)? {
+        return lines(client, participant, (from, to));
+    }
+    let mut lines = Vec::new();
+    for (first, last) in days((from, to)) {
+        lines.extend(client.current_statement(participant, first, last)?.lines);
+    }
+    Ok(lines)
+}
+
+/// A participant's totals of a period within one month, with the days' figures of `wattle usage`.
+pub(crate) fn totals(
+    client: &Client,
+    participant: ParticipantId,
+    (from, to): Period,
+) -> Result<Totals, Failure> {
+    let lines = current_lines(client, participant, (from, to))?.into_iter();
+    let settled = Vec::from_iter(lines.map(|line| Settled::new(line, Vec::new(), None)));
+    Ok(Totals {
+        day: client.days(participant, from, to)?.days.iter().sum(),
+        ..Totals::by_interval(&settled).iter().sum()
+    })
+}
+
+/// An account after the draft, with the position and the posted balance behind it.
+pub(crate) fn summary(
+    client: &Client,
+    id: ParticipantId,
+    park: Park<'_>,
+) -> Result<(AccountSummary, Option<Position>, Balance), ClientError> {
+    let position = client.position(id)?;
+    let customer = customer(client, id, park)?;
+    let mut posted = client.balance(id)?;
+    if let Some(position) = position {
+        position.align(&mut posted);
+    }
+
+    let unbilled = position.map(|it| it.unbilled).unwrap_or_default();
+    Ok((
+        AccountSummary::new(&customer, &posted, unbilled, park.today()),
+        position,
+        posted,
+    ))
+}
+
+/// The unconfirmed deposits that a client may see. An older node has none.
+pub(crate) fn unconfirmed(client: &Client) -> Result<Vec<UnconfirmedDeposit>, Failure> {
+    match client.unconfirmed_deposits() {
+        Err(ClientError::Problem(problem)) if problem.status == 404 => Ok(Vec::new()),
+        other => Ok(other?.deposits),
+    }
+}
+
+/// The same for the credit notes that a browser signed.
+pub(crate) fn unconfirmed_notes(client: &Client) -> Result<Vec<UnconfirmedDeposit>, Failure> {
+    match client.unconfirmed_notes() {
+        Err(ClientError::Problem(problem)) if problem.status == 404 => Ok(Vec::new()),
+        other => Ok(other?.deposits),
+    }
+}
+
+/// What a payout must leave in an account until the treasurer has checked the deposits and notes.
+pub(crate) fn withheld(client: &Client, payee: ParticipantId) -> Result<Money, Failure> {
+    let all = [unconfirmed(client)?, unconfirmed_notes(client)?].concat();
+    Ok(payout::withheld(&all, payee))
+}
+
+/// Fetches a period's statements one day at a time.
+pub(crate) fn statements(
+    client: &Client,
+    participant: ParticipantId,
+    (from, to): (DeliveryInterval, DeliveryInterval),
+    mut take: impl FnMut(Statement),
+) -> Result<(), Failure> {
+    for (first, last) in days((from, to)) {
+        take(client.statement(participant, first, last)?);
+    }
+    Ok(())
+}
+
+fn days((from, to): Period) -> impl Iterator<Item = Period> {
+    let starts = (from.0..=to.0)
+        .step_by(INTERVALS_AT_ONCE as usize)
+        .map(DeliveryInterval);
+    starts.map(move |first| (first, to.min(first.plus(INTERVALS_AT_ONCE - 1))))
+}

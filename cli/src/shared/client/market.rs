@@ -1,0 +1,38 @@
+//! Reads the public market, once or as it changes.
+
+use std::time::Duration;
+
+use wattle_checks::price::PoolHistory;
+use wattle_client::ClientError;
+use wattle_market::interval::DeliveryInterval;
+
+use crate::shared::client::park::Park;
+
+/// The pause between the requests of a command that follows the park.
+pub(crate) const POLL_PAUSE: Duration = Duration::from_secs(1);
+
+/// The pool's results of the last week, with any late readings.
+pub(crate) fn pool_history(park: &Park<'_>) -> Result<PoolHistory, ClientError> {
+    let (from, to) = PoolHistory::period(DeliveryInterval::containing(park.status.park_time_ms));
+    let cleared = park.client.current_prices(from, to)?.intervals;
+    Ok(PoolHistory::new(&cleared))
+}
+
+/// Repeats a request until an outage is over. The user is told once, with the text of `waiting`.
+pub(crate) fn outlast_outage<T>(
+    waiting: impl Fn() -> String,
+    mut request: impl FnMut() -> Result<T, ClientError>,
+) -> Result<T, ClientError> {
+    let mut has_warned = false;
+    loop {
+        match request() {
+            Err(error) if error.is_outage() => {
+                if !std::mem::replace(&mut has_warned, true) {
+                    inform!("{}", waiting());
+                }
+                std::thread::sleep(POLL_PAUSE);
+            }
+            result => return result,
+        }
+    }
+}

@@ -1,0 +1,214 @@
+//! Key files and their passphrases. A passphrase comes from a file or the terminal, never from a
+//! flag or the environment, where other programs could see it.
+
+use std::cell::RefCell;
+use std::fs;
+use std::io::{self, IsTerminal as _, Write as _};
+use std::path::Path;
+use std::sync::Once;
+
+use tr::tr;
+use wattle_client::keyfile::{self, KeyFileError};
+use wattle_client::system;
+use wattle_formats::hash::sha256;
+use wattle_formats::keys::SigningKey;
+use wattle_words::text::printable;
+use zeroize::Zeroizing;
+
+use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::question;
+
+/// A passphrase with fewer bytes is very short. A Chinese character has three.
+const PASSPHRASE_BYTES_MIN: usize = 8;
+
+pub(crate) fn make(
+    settings: &Settings,
+    path: &Path,
+    no_passphrase: bool,
+) -> Result<SigningKey, Failure> {
+    if path.exists() {
+        return Err(Failure::new(
+            Exit::Failure,
+            tr!(
+                "{} already exists and will not be overwritten",
+                path.display()
+            ),
+            tr!("choose another file with --key, or replace this key: wattle key rotate"),
+        ));
+    }
+    let passphrase = new_passphrase(settings, no_passphrase)?;
+    if let Some(parent) = path
+        .parent()
+        .filter(|parent| !parent.as_os_str().is_empty())
+    {
+        folder::create(parent)?;
+    }
+    let passphrase = passphrase.as_ref().map(|text| text.as_str());
+    Ok(generate(path, passphrase)?)
+}
+
+/// Saves a new key, and warns if other users may be able to read it.
+pub(crate) fn generate(path: &Path, passphrase: Option<&str>) -> Result<SigningKey, KeyFileError> {
+    keyfile::generate(path, passphrase).inspect(|_| warn_if_exposed(path))
+}
+
+/// Warns only of a command's first such key, because an import saves hundreds in one directory.
+pub(crate) fn warn_if_exposed(path: &Path) {
+    static WARNING: Once = Once::new();
+    if !system::is_private(path) {
+        WARNING.call_once(|| {
+            let text = tr!(
+                "other users of this computer may be able to read {}. Keep keys in your own user \
+                 directory, or on a removable disk that you lock away.",
+                path.display()
+            );
+            inform!("{}", tr!("warning: {}", printable(&text)));
+        });
+    }
+}
+
+thread_local! {
+    /// The passphrase that is tried first. An import opens one key per meter, and asks only once.
+    static LAST_PASSPHRASE: RefCell<Option<Zeroizing<String>>> = const { RefCell::new(None) };
+}
+
+/// Reads a private key, and asks for its passphrase only where it is encrypted.
+pub(crate) fn read_key(settings: &Settings, path: &Path) -> Result<SigningKey, Failure> {
+    let file = folder::read(path).ok().map(Zeroizing::new);
+    let hash = file.map(|bytes| sha256(&[&bytes[..]]));
+    if let Some((_, key)) = settings.unlocked.get().filter(|(of, _)| Some(*of) == hash) {
+        return Ok(key.clone());
+    }
+    if let Some(key) =
+        LAST_PASSPHRASE.with_borrow(|last| keyfile::read(path, Some(last.as_ref()?)).ok())
+    {
+        return Ok(key);
+    }
+    let passphrase = of_key(settings, path)?;
+    let key = keyfile::read(path, passphrase.as_ref().map(|text| text.as_str()))?;
+    if passphrase.is_some() && settings.passphrase_file.is_none() {
+        LAST_PASSPHRASE.set(passphrase);
+    }
+    if let Some(hash) = hash {
+        settings.unlocked.get_or_init(|| (hash, key.clone()));
+    }
+    Ok(key)
+}
+
+/// The passphrase of a key file, or `None` if the file is not encrypted.
+pub(crate) fn of_key(
+    settings: &Settings,
+    path: &Path,
+) -> Result<Option<Zeroizing<String>>, Failure> {
+    if !keyfile::is_encrypted(path)? {
+        return Ok(None);
+    }
+    if let Some(file) = &settings.passphrase_file {
+        return from_file(file).map(Some);
+    }
+    let opens = |last: &Zeroizing<String>| keyfile::read_pem(path, Some(last)).is_ok();
+    if let Some(last) = LAST_PASSPHRASE.with_borrow(Clone::clone).filter(opens) {
+        return Ok(Some(last));
+    }
+
+    let question = tr!("Passphrase for {}: ", path.display());
+    let needed = || KeyFileError::PassphraseNeeded {
+        path: path.to_owned(),
+    };
+    let typed = ask(settings, &question).ok_or_else(needed)?;
+    LAST_PASSPHRASE.set(LAST_PASSPHRASE.take().or(Some(typed.clone())));
+    Ok(Some(typed))
+}
+
+/// The passphrase for new keys, or `None` with `--no-passphrase`.
+pub(crate) fn new_passphrase(
+    settings: &Settings,
+    no_passphrase: bool,
+) -> Result<Option<Zeroizing<String>>, Failure> {
+    if no_passphrase {
+        return Ok(None);
+    }
+    let is_doubtful =
+        |it: &str| settings.questions_short_passphrase && it.len() < PASSPHRASE_BYTES_MIN;
+    let doubt = tr!("This passphrase is so short that whoever gets a backup can guess it.");
+    if let Some(file) = &settings.passphrase_file {
+        let passphrase = from_file(file)?;
+        if is_doubtful(&passphrase) {
+            eprintln!("{}", tr!("warning: {}", doubt));
+        }
+        return Ok(Some(passphrase));
+    }
+
+    let missing = || {
+        Failure::usage(
+            tr!("no passphrase was provided for the new key"),
+            tr!(
+                "specify --passphrase-file FILE or --no-passphrase, or run the command in a \
+                 terminal"
+            ),
+        )
+    };
+    let first = ask(settings, &tr!("New passphrase: ")).ok_or_else(missing)?;
+    if first.is_empty() {
+        return Err(Failure::usage(
+            tr!("the passphrase is empty, so no key was created"),
+            tr!("enter a passphrase, or specify --no-passphrase"),
+        ));
+    }
+    let question = format!("{doubt} {}", tr!("Use it anyway?"));
+    if is_doubtful(&first) && question::ask_yes_no(settings, &question) == Some(false) {
+        return new_passphrase(settings, no_passphrase);
+    }
+
+    let second = ask(settings, &tr!("Confirm passphrase: ")).ok_or_else(missing)?;
+    if *first != *second {
+        return Err(Failure::new(
+            Exit::Failure,
+            tr!("the passphrases do not match"),
+            tr!("try again (no key was created)"),
+        ));
+    }
+    LAST_PASSPHRASE.set(LAST_PASSPHRASE.take().or(Some(first.clone())));
+    Ok(Some(first))
+}
+
+fn ask(settings: &Settings, question: &str) -> Option<Zeroizing<String>> {
+    if settings.no_input {
+        return None;
+    }
+
+    // The library writes UTF-8 under any code page. The standard streams write Unicode instead.
+    let answer = if io::stderr().is_terminal() {
+        eprint!("{question}");
+        rpassword::read_password()
+    } else if io::stdout().is_terminal() {
+        print!("{question}");
+        io::stdout()
+            .flush()
+            .and_then(|()| rpassword::read_password())
+    } else {
+        rpassword::prompt_password(question)
+    };
+    answer.ok().map(Zeroizing::new)
+}
+
+/// The first line of a file that only its owner may read.
+pub(crate) fn from_file(path: &Path) -> Result<Zeroizing<String>, Failure> {
+    let failed = |error| Failure::file("read the passphrase file", path, &error);
+    if let Some(mode) = system::shared_mode(&fs::metadata(path).map_err(failed)?) {
+        let path = wattle_words::shown::path(path);
+        let what = tr!(
+            "passphrase file {path} is accessible to other users (mode {mode})",
+            path,
+            mode = format!("{mode:03o}")
+        );
+        return Err(Failure::new(
+            Exit::Failure,
+            what,
+            tr!("chmod 600 {path}", path),
+        ));
+    }
+    keyfile::read_passphrase(path).map_err(failed)
+}

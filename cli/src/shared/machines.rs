@@ -1,0 +1,7 @@
+//! The park's computers: their certificates, their settings and how they join.
+
+pub(crate) mod authority;
+pub(crate) mod enrollment;
+pub(crate) mod exposed_keys;
+pub(crate) mod node_config;
+pub(crate) mod node_file;

@@ -1,0 +1,11 @@
+//! What a command prints and asks.
+
+pub(crate) mod failure;
+pub(crate) mod language;
+pub(crate) mod messages;
+pub(crate) mod output;
+pub(crate) mod progress;
+pub(crate) mod qr;
+pub(crate) mod question;
+pub(crate) mod stage;
+pub(crate) mod trade_table;

@@ -1,0 +1,28 @@
+//! The messages on standard error, which a command that runs others can suppress.
+
+use std::cell::Cell;
+
+use crate::shared::terminal::failure::for_stderr;
+
+thread_local!(static IS_SUPPRESSED: Cell<bool> = const { Cell::new(false) });
+
+/// Prints a line, unless messages are suppressed. Use `inform!` for this.
+pub(crate) fn print(text: String) {
+    if !IS_SUPPRESSED.get() {
+        eprintln!("{}", for_stderr(text));
+    }
+}
+
+/// Whether [`suppressed`] is at work.
+pub(crate) fn are_suppressed() -> bool {
+    IS_SUPPRESSED.get()
+}
+
+/// Does some work without its messages and questions. It still asks for passphrases, and shows its
+/// failures.
+pub(crate) fn suppressed<T>(work: impl FnOnce() -> T) -> T {
+    let before = IS_SUPPRESSED.replace(true);
+    let result = work();
+    IS_SUPPRESSED.set(before);
+    result
+}
