@@ -31,7 +31,7 @@ use crate::operator::node::setup::args::SetupArgs;
 use crate::operator::park::args::ParkCommand;
 use crate::operator::recovery::args::RecoveryCommand;
 use crate::operator::registrar::args::RegistrarCommand;
-use crate::operator::study::args::StudyArgs;
+use crate::owner::study::args::StudyArgs;
 use crate::regulator::carbon::args::CarbonCommand;
 use crate::regulator::checkpoint::CheckpointCommand;
 use crate::regulator::evidence::EvidenceCommand;

@@ -2,8 +2,8 @@
 //!
 //! # Layout
 //! - `command_line`: the top-level commands, their help and their dispatch.
-//! - `tenant`, `office`, `operator` and `regulator`: one module for each command group, with its
-//!   arguments. No group imports another.
+//! - `tenant`, `office`, `operator`, `owner` and `regulator`: one module for each command group,
+//!   with its arguments. No group imports another.
 //! - `shared`: what the groups share, such as settings, keys, signing, confirmation and output.
 //!
 //! # Exit codes
@@ -25,6 +25,7 @@ macro_rules! inform {
 mod command_line;
 mod office;
 mod operator;
+mod owner;
 mod regulator;
 mod shared;
 mod tenant;

@@ -1,4 +1,4 @@
-//! The commands that evaluate, set up and maintain a park.
+//! The commands that set up and maintain a park.
 
 pub(crate) mod doctor;
 pub(crate) mod gateway;
@@ -6,4 +6,3 @@ pub(crate) mod node;
 pub(crate) mod park;
 pub(crate) mod recovery;
 pub(crate) mod registrar;
-pub(crate) mod study;

@@ -3,8 +3,8 @@
 use tr::tr;
 
 use super::figures::kilo;
-use crate::operator::study::appraisal::Appraisal;
-use crate::operator::study::park::LANDLORD;
+use crate::owner::study::appraisal::Appraisal;
+use crate::owner::study::park::LANDLORD;
 
 /// The limit that the figures assume, and the [`warnings`].
 pub(super) fn sentences(appraisal: &Appraisal) -> Vec<String> {

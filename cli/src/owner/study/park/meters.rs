@@ -12,9 +12,9 @@ use wattle_words::shown;
 
 use super::balance::sign;
 use super::input::question;
-use crate::operator::study::notes::{MeterName, Note, NoteKind};
-use crate::operator::study::point::bands::StatedBands;
-use crate::operator::study::point::{Curve, DAY, Point, Shape, narrow};
+use crate::owner::study::notes::{MeterName, Note, NoteKind};
+use crate::owner::study::point::bands::StatedBands;
+use crate::owner::study::point::{Curve, DAY, Point, Shape, narrow};
 
 /// Builds points, and collects what is known about their gaps.
 pub(super) struct Builder {

@@ -5,18 +5,18 @@ use std::rc::Rc;
 use wattle_market::interval::DeliveryInterval;
 
 use super::Park;
-use crate::operator::study::point::{DAY, Point, Source};
-use crate::operator::study::prices::Prices;
-use crate::operator::study::sky;
+use crate::owner::study::point::{DAY, Point, Source};
+use crate::owner::study::prices::Prices;
+use crate::owner::study::sky;
 
 const YEAR_DAYS: usize = 365;
 /// A shorter period lacks some kinds of days, and is only scaled up.
-pub(in crate::operator::study) const DAYS_MIN: usize = 7;
+pub(in crate::owner::study) const DAYS_MIN: usize = 7;
 
 impl Park {
     /// The latest whole years, or a year in which the measured working days and days off repeat.
     /// `None` if the measured period serves as it is.
-    pub(in crate::operator::study) fn whole_years(&self, prices: &Prices) -> Option<Park> {
+    pub(in crate::owner::study) fn whole_years(&self, prices: &Prices) -> Option<Park> {
         let days = self.len() / DAY;
         if days < DAYS_MIN || days >= YEAR_DAYS && days % YEAR_DAYS <= 1 {
             return None;

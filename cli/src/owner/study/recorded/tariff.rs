@@ -14,7 +14,7 @@ use wattle_market::tariff::{BandRange, CalendarTariff, PriceRange, Season, Tarif
 use wattle_market::units::{Money, Price};
 use wattle_state::State;
 
-use crate::operator::study::prices::NamedTariff;
+use crate::owner::study::prices::NamedTariff;
 use crate::shared::files::published;
 
 /// A bill repeats the tariff if none of its prices differs by more, in micro-yuan per kWh.

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use crate::operator::study::point::{DAY, Point};
+use crate::owner::study::point::{DAY, Point};
 
 /// The number of intervals that are compared.
 const SAMPLES: usize = 47;

@@ -4,9 +4,9 @@ use tr::tr;
 use wattle_market::units::{Money, Price};
 use wattle_words::{moment, shown};
 
-use crate::operator::study::accounts::Costs;
-use crate::operator::study::investment::Investment;
-use crate::operator::study::results::{Gain, Study};
+use crate::owner::study::accounts::Costs;
+use crate::owner::study::investment::Investment;
+use crate::owner::study::results::{Gain, Study};
 
 /// Nano-yuan as `12,214`.
 pub(super) fn yuan(amount: i128) -> String {

@@ -7,11 +7,11 @@ use wattle_words::table::Table;
 
 use super::figures::{self, header, kilo, money, payback, rate, signed, yuan};
 use super::{assumptions, charts, connection, zero_carbon};
-use crate::operator::study::appraisal::{Appraisal, Division, Returns};
-use crate::operator::study::finance::Return;
-use crate::operator::study::investment::Backup;
-use crate::operator::study::park::LANDLORD;
-use crate::operator::study::results::Study;
+use crate::owner::study::appraisal::{Appraisal, Division, Returns};
+use crate::owner::study::finance::Return;
+use crate::owner::study::investment::Backup;
+use crate::owner::study::park::LANDLORD;
+use crate::owner::study::results::Study;
 
 pub(super) fn add(document: &mut Document, study: &Study, appraisal: &Appraisal) {
     add_answer(document, study, appraisal);

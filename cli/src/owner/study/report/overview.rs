@@ -7,9 +7,9 @@ use wattle_words::table::Table;
 
 use super::figures::{self, cost_cells, cost_headings, header, kilo, money};
 use super::{assumptions, charts};
-use crate::operator::study::accounts::Costs;
-use crate::operator::study::park::LANDLORD;
-use crate::operator::study::results::{Outcome, Study, WheelingCase};
+use crate::owner::study::accounts::Costs;
+use crate::owner::study::park::LANDLORD;
+use crate::owner::study::results::{Outcome, Study, WheelingCase};
 
 pub(super) fn overview(study: &Study) -> Document {
     let mut document = Document::new(tr!("The park today, with trading"));

@@ -7,8 +7,8 @@ use wattle_words::table::Table;
 
 use super::assumptions;
 use super::figures::{self, cost_cells, cost_headings, header, kilo, signed};
-use crate::operator::study::park::LANDLORD;
-use crate::operator::study::results::{Outcome, Party, Study};
+use crate::owner::study::park::LANDLORD;
+use crate::owner::study::results::{Outcome, Party, Study};
 
 pub(super) fn details(study: &Study) -> Document {
     let mut document = Document::new(tr!("Details for the landlord"));

@@ -6,9 +6,9 @@ use wattle_pages::plot::{Plot, Series, Slot, Unit};
 use wattle_reports::daily::Measure;
 use wattle_words::document::Block;
 
-use crate::operator::study::accounts::Energy;
-use crate::operator::study::appraisal::{Appraisal, Supply};
-use crate::operator::study::results::{Party, Study};
+use crate::owner::study::accounts::Energy;
+use crate::owner::study::appraisal::{Appraisal, Supply};
+use crate::owner::study::results::{Party, Study};
 
 /// The most labels that fit below half a page.
 const MONTH_TICKS_MAX: usize = 4;

@@ -5,11 +5,11 @@ use wattle_words::document::Document;
 use wattle_words::shown;
 
 use super::figures::{kilo, money, price, rate};
-use crate::operator::study::finance::{BATTERY_YEARS, Terms};
-use crate::operator::study::notes::NoteKind;
-use crate::operator::study::park::year::DAYS_MIN;
-use crate::operator::study::results::Study;
-use crate::operator::study::waste::Waste;
+use crate::owner::study::finance::{BATTERY_YEARS, Terms};
+use crate::owner::study::notes::NoteKind;
+use crate::owner::study::park::year::DAYS_MIN;
+use crate::owner::study::results::Study;
+use crate::owner::study::waste::Waste;
 
 pub(super) fn baselines() -> String {
     tr!(

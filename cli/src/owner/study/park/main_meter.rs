@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use wattle_formats::registration::MeterKind;
 
-use crate::operator::study::point::{Curve, DAY, Point, Reading, Shape, net_sum};
+use crate::owner::study::point::{Curve, DAY, Point, Reading, Shape, net_sum};
 
 /// With solar in the park, its largest tenants can import more than a main meter does.
 const CANDIDATES_MAX: usize = 5;

@@ -11,11 +11,11 @@ use wattle_market::point::PointId;
 use wattle_state::State;
 
 use super::{Park, shapes};
-use crate::operator::study::args::StudyArgs;
-use crate::operator::study::notes::{Note, NoteKind};
-use crate::operator::study::point::{Curve, Point, Shape, narrow};
-use crate::operator::study::prices::Prices;
-use crate::operator::study::recorded::{Energy, Recorded};
+use crate::owner::study::args::StudyArgs;
+use crate::owner::study::notes::{Note, NoteKind};
+use crate::owner::study::point::{Curve, Point, Shape, narrow};
+use crate::owner::study::prices::Prices;
+use crate::owner::study::recorded::{Energy, Recorded};
 
 /// The share of a main meter's intervals that must be measured to give a curve, in percent.
 const MEASURED_PERCENT_MIN: usize = 90;
@@ -33,7 +33,7 @@ struct Curves<'a> {
     solar_shape: Shape,
 }
 
-pub(in crate::operator::study) fn of_export(
+pub(in crate::owner::study) fn of_export(
     recorded: Recorded,
     args: &StudyArgs,
     prices: &Prices,

@@ -7,10 +7,10 @@ use wattle_words::table::Table;
 
 use super::figures::{self, cost_cells, cost_headings, header, kilo, money};
 use super::{assumptions, charts};
-use crate::operator::study::accounts::{Costs, Energy};
-use crate::operator::study::results::{Party, Study};
+use crate::owner::study::accounts::{Costs, Energy};
+use crate::owner::study::results::{Party, Study};
 
-pub(in crate::operator::study) fn tenant(study: &Study, index: usize) -> Document {
+pub(in crate::owner::study) fn tenant(study: &Study, index: usize) -> Document {
     let party = &study.parties[index];
     let mut document = Document::new(tr!("Feasibility study for {}", party.name));
     document.notes([figures::period(study)]);

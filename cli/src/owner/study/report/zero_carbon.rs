@@ -8,8 +8,8 @@ use wattle_words::table::Table;
 
 use super::assumptions::of_terms;
 use super::figures::{header, kilo, money, price, signed};
-use crate::operator::study::pathway::{Scenario, Step, StepKind};
-use crate::operator::study::results::Study;
+use crate::owner::study::pathway::{Scenario, Step, StepKind};
+use crate::owner::study::results::Study;
 
 pub(super) fn add(document: &mut Document, study: &Study) {
     let pathway = &study.zero_carbon;

@@ -10,8 +10,8 @@ use wattle_words::table::Table;
 use super::assumptions::{of_terms, short_period};
 use super::figures::{header, kilo, money, payback, price, rate, signed, yuan};
 use super::{connection, decision};
-use crate::operator::study::plan::{Measure, NoBattery, Plan, PlanStep};
-use crate::operator::study::results::{BATTERY_DAYS_MIN, Study};
+use crate::owner::study::plan::{Measure, NoBattery, Plan, PlanStep};
+use crate::owner::study::results::{BATTERY_DAYS_MIN, Study};
 
 /// The plan, the warnings that apply to it, and its main assumptions.
 pub(super) fn add_answer(document: &mut Document, study: &Study, plan: &Plan) {

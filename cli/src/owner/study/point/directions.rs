@@ -15,7 +15,7 @@ const SEARCH_STEPS: usize = 60;
 const WEIGHT_MAX: f64 = 1e9;
 
 impl Point {
-    pub(in crate::operator::study) fn has_two_way_totals(&self) -> bool {
+    pub(in crate::owner::study) fn has_two_way_totals(&self) -> bool {
         [MeterKind::Import, MeterKind::Export]
             .into_iter()
             .all(|kind| matches!(self.curve(kind), Some(Curve::Totals(..))))
@@ -23,7 +23,7 @@ impl Point {
 
     /// Gives each interval only an import or only an export, if the point has totals of both. A
     /// main meter is given the generation of the `plants` behind it.
-    pub(in crate::operator::study) fn separate_directions(&mut self, plants: Option<&Curve>) {
+    pub(in crate::owner::study) fn separate_directions(&mut self, plants: Option<&Curve>) {
         let (Some(Curve::Totals(spans, load)), Some(export @ Curve::Totals(..))) =
             (self.curve(MeterKind::Import), self.curve(MeterKind::Export))
         else {

@@ -13,15 +13,15 @@ const PERIOD_WEIGHT: f64 = 1e12;
 
 /// What a meter's file says about its bands.
 #[derive(Debug)]
-pub(in crate::operator::study) struct StatedBands {
+pub(in crate::owner::study) struct StatedBands {
     /// The tariff's band in each interval.
-    pub(in crate::operator::study) hours: Rc<[u8]>,
-    pub(in crate::operator::study) periods: Vec<(Range<usize>, [WattHours; BANDS])>,
+    pub(in crate::owner::study) hours: Rc<[u8]>,
+    pub(in crate::owner::study) periods: Vec<(Range<usize>, [WattHours; BANDS])>,
 }
 
 impl Shape {
     /// This shape within each band, scaled to the band's share of each period.
-    pub(in crate::operator::study) fn with_bands(&self, bands: Rc<StatedBands>) -> Shape {
+    pub(in crate::owner::study) fn with_bands(&self, bands: Rc<StatedBands>) -> Shape {
         let band = |index: usize| usize::from(bands.hours[index]);
         let mut weights = Vec::from_iter((0..self.len()).map(|index| self.weight(index)));
         for (span, stated) in &bands.periods {

@@ -12,8 +12,8 @@ use wattle_words::shown;
 
 use super::files::{self, Source};
 use super::{Park, balance, is_named, names, plants};
-use crate::operator::study::args::StudyArgs;
-use crate::operator::study::prices::Prices;
+use crate::owner::study::args::StudyArgs;
+use crate::owner::study::prices::Prices;
 use crate::shared::files::settings::Settings;
 use crate::shared::files::{layout, meter_file};
 use crate::shared::terminal::failure::Failure;
@@ -44,7 +44,7 @@ const GENERAL_OPTIONS: [&str; 6] = [
     "per-month",
 ];
 
-pub(in crate::operator::study) fn read(
+pub(in crate::owner::study) fn read(
     args: &StudyArgs,
     prices: &Prices,
     settings: &Settings,

@@ -12,9 +12,9 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 
 use super::Park;
 use super::meters::{is_curve, kind_of};
-use crate::operator::study::notes::{Note, NoteKind};
-use crate::operator::study::point::{DAY, net_sum};
-use crate::operator::study::prices::Prices;
+use crate::owner::study::notes::{Note, NoteKind};
+use crate::owner::study::point::{DAY, net_sum};
+use crate::owner::study::prices::Prices;
 
 /// The watt-hours of each month's highest interval.
 pub(super) type StatedPeaks = BTreeMap<LocalMonth, i64>;

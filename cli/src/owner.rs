@@ -1,0 +1,3 @@
+//! The commands of a park's owner, who decides what to build.
+
+pub(crate) mod study;
