@@ -41,8 +41,8 @@ fn commands_in_the_english_and_chinese_study_guides_succeed() {
     let [english, chinese] = guides.each_ref().map(|guide| commands(guide));
     assert!(english.len() >= 5 && english.len() == chinese.len());
     assert_eq!(english[0], chinese[0]);
-    let readme = include_str!("../../README.md");
-    assert!(english[..2].iter().all(|line| readme.contains(line)));
+    let tour = include_str!("../../docs/guides/demo.md");
+    assert!(english[..2].iter().all(|line| tour.contains(line)));
     typed(english[0], directory);
 
     let (summary, progress) = typed(english[1], directory);

@@ -1,4 +1,4 @@
-//! `wattle-testnet demo` and its shell, against the transcripts in the READMEs.
+//! `wattle-testnet demo` and its shell, against the transcripts in the READMEs and the demo's guide.
 
 use std::fs;
 use std::io::{Read as _, Write as _};
@@ -44,6 +44,22 @@ impl Demo {
             temporary,
             contract: String::new(),
         }
+    }
+
+    /// The demo's shell in a terminal, at its first prompt. `None` without `script`.
+    fn shell() -> Option<Demo> {
+        if Command::new("script").arg("--version").output().is_err() {
+            let skip = "skipped: the demo's shell: script is not installed (apt install bsdutils)";
+            return writeln!(std::io::stderr(), "{skip}").ok().and(None);
+        }
+
+        let mut terminal = Command::new("script");
+        let line = format!("stty cols 200; exec '{NODE}' demo --shell");
+        terminal.args(["--quiet", "--return", "--command", &line, "/dev/null"]);
+        let mut demo = Demo::start(terminal);
+        let welcome = demo.read_until(&[PROMPT]);
+        assert!(welcome.contains("/open?to=/&ticket="), "{welcome}");
+        Some(demo)
     }
 
     fn with_arguments(arguments: &[&str]) -> Demo {
@@ -271,39 +287,46 @@ fn check_followed_lines(demo: &mut Demo) {
     demo.type_in("kill %1; wait");
 }
 
-#[test]
-fn the_readme_and_the_tutorial_work_as_typed_into_the_shell() {
-    if Command::new("script").arg("--version").output().is_err() {
-        let skip = "skipped: the demo's shell: script is not installed (apt install bsdutils)";
-        return writeln!(std::io::stderr(), "{skip}").unwrap();
-    }
-    let mut terminal = Command::new("script");
-    let line = format!("stty cols 200; exec '{NODE}' demo --shell");
-    terminal.args(["--quiet", "--return", "--command", &line, "/dev/null"]);
-    let mut demo = Demo::start(terminal);
-    let welcome = demo.read_until(&[PROMPT]);
-    assert!(welcome.contains("/open?to=/&ticket="), "{welcome}");
-
-    let mut commands = Vec::new();
-    let follow = "wattle log tail --follow --from 0 --all --json";
-    assert_ne!(
-        demo.type_in(&format!("{follow} --key keys/workshop.pem")).1,
-        0
-    );
-    demo.type_in(&format!("{follow} >followed 2>errors &"));
-    for block in blocks("README.md", "console") {
+/// Types a page's transcripts, and returns their commands.
+fn type_transcripts(demo: &mut Demo, name: &str) -> Vec<String> {
+    let mut commands = Vec::<String>::new();
+    for block in blocks(name, "console") {
         for step in block.split(PROMPT).skip(1) {
             let (command, shown) = step.split_once('\n').unwrap();
             let (screen, code) = demo.type_with_contract(command);
-            let is_forged = commands
-                .last()
-                .is_some_and(|it: &String| it.contains("| dd "));
+            let is_forged = commands.last().is_some_and(|it| it.contains("| dd "));
             assert_eq!(code, if is_forged { 5 } else { 0 }, "{command}\n{screen}");
-            check("README.md", &format!("{PROMPT}{command}\n"), shown, &screen);
+            check(name, &format!("{PROMPT}{command}\n"), shown, &screen);
             commands.push(command.to_owned());
         }
     }
-    let chinese = blocks("docs/zh/README.md", "sh")[2..5].concat();
+    commands
+}
+
+#[test]
+fn the_readme_works_as_typed_into_the_shell() {
+    let Some(mut demo) = Demo::shell() else {
+        return;
+    };
+
+    let commands = type_transcripts(&mut demo, "README.md");
+    let chinese = blocks("docs/zh/README.md", "sh")[1..3].concat();
+    assert_eq!(Vec::from_iter(chinese.lines()), commands);
+
+    demo.enter("exit");
+    assert!(demo.process.wait().unwrap().success());
+}
+
+#[test]
+fn the_guide_and_the_tutorial_work_as_typed_into_the_shell() {
+    let Some(mut demo) = Demo::shell() else {
+        return;
+    };
+
+    let follow = "wattle log tail --follow --from 0 --all --json";
+    demo.type_in(&format!("{follow} >followed 2>errors &"));
+    let commands = type_transcripts(&mut demo, "docs/guides/demo.md");
+    let chinese = blocks("docs/zh/demo.md", "sh").concat();
     assert_eq!(Vec::from_iter(chinese.lines()), commands);
 
     check_followed_lines(&mut demo);
