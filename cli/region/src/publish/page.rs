@@ -220,7 +220,9 @@ fn plain_totals(region: &Region<'_>) -> Markup {
         let cells = total.sums.map_or(["–"; 4].map(String::from), |published| {
             let sums = published.all;
             [
-                format!("{} MWh", shown::decimal(sums.generated_wh, 1_000_000, 3)),
+                published.green.map_or("–".to_owned(), |it| {
+                    format!("{} MWh", shown::decimal(it.generated_wh, 1_000_000, 3))
+                }),
                 shown::percent(published.green_share()),
                 published.grid[1].value().map_or("–".to_owned(), |co2| {
                     let tonnes = format!("{} t", shown::decimal(co2, 1_000_000_000_000, 3));
@@ -320,7 +322,7 @@ fn amounts(published: PublishedSums) -> [Option<i128>; 12] {
     let sums = published.all;
     let green = published.green;
     [
-        Some(sums.generated_wh),
+        green.map(|sums| sums.generated_wh),
         published.green_share(),
         co2.value().map(|it| it / 1_000_000),
         Some(sums.corrections + sums.notes),

@@ -173,7 +173,7 @@ pub(super) fn labels() -> BTreeMap<&'static str, String> {
         (
             "withheld",
             tr!(
-                "The green share and exports leave out months with {0} of consumption, whose energy was corrected by notes."
+                "The generation, green share and exports leave out months with {0} of consumption, whose solar output is unknown."
             ),
         ),
         ("covered", tr!("{0} of {1} parks")),

@@ -12,7 +12,7 @@ use crate::collect::figures::Sums;
 /// The restated sums of one or more months.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct PublishedSums {
-    /// Of all the months. Its green energy figures must not be published.
+    /// Of all the months. Its solar figures must not be published.
     pub(super) all: Sums,
     /// Of the months whose green energy is known, if there are any.
     pub(super) green: Option<Sums>,
@@ -47,6 +47,7 @@ impl PublishedSums {
             .iter()
             .zip(all)
             .map(move |(name, value)| match *name {
+                "generated_wh" => green.map(|sums| sums.generated_wh),
                 "green_wh" => green.map(|sums| sums.green_wh),
                 "exported_wh" => green.map(|sums| sums.exported_wh),
                 _ => Some(value),

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::json;
 use wattle_analysis::green_trace::GreenTrace;
 use wattle_analysis::green_use::{GreenUse, Use};
+use wattle_analysis::opening::Opening;
 use wattle_formats::bill::{LineKind, Note, NoteLine};
 use wattle_formats::certificate::{CancelItem, CancelPurpose, CertificateId, TransferItem};
 use wattle_formats::event::{Action, Reading};
@@ -20,6 +21,9 @@ use wattle_market::units::{Money, WattHours};
 use wattle_region::collect::Collector;
 use wattle_region::status::Condition;
 use wattle_region::sync::summary::Summary;
+use wattle_verdict::reports::Basis;
+use wattle_verdict::reports::carbon::Carbon;
+use wattle_verdict::reports::green::{Green, Origin};
 use wattle_verify::directory::Directory;
 use wattle_words::moment;
 
@@ -165,19 +169,31 @@ fn assert_equals_carbon_reports(park: &Park, district: &District) {
     let export = Directory::new(copy.path(""));
     for month in ["2026-07", "2026-08"] {
         let (first, last) = moment::of_month(month.parse().unwrap(), 480).unwrap();
+        let opening = Opening::read(&export).unwrap();
+        let basis = || Basis::of(&opening, (first, last), None).unwrap();
+        let ledger = &park.driver.ledger;
+
         let trace = GreenTrace::read(&export, (first, last)).unwrap();
+        let origin = Origin::Export(Box::new(basis()));
+        let mut green = Green::new(origin, ledger.genesis().body(), &trace, (None, None)).unwrap();
+        green.add_accounts(&opening, Some(ledger)).unwrap();
+        let totals = &json!(green)["park"];
+
         let mut used = Use::default();
         let uses = GreenUse::read(&export, first, last).unwrap();
         uses.rows().for_each(|row| used += row.2);
-        let [import, co2] = uses.grid_import(Some(LOCATION_MG as u32));
+        let mut carbon = Carbon::new(basis(), &uses, None, None).unwrap();
+        carbon.add_accounts(&opening, Some(ledger)).unwrap();
+        let import = json!(carbon)["grid_import_wh"]["value"].as_i64();
+
         let expected = json!({
-            "generated_wh": trace.park.generated, "consumed_wh": trace.park.used,
-            "green_wh": trace.park.green, "exported_wh": trace.park.exported,
+            "generated_wh": totals["generated"], "consumed_wh": totals["used"],
+            "green_wh": totals["green"], "exported_wh": totals["exported"],
             "reversed_wh": trace.over_issued_wh, "intervals": trace.intervals,
             "purchased_wh": used.taken, "purchased_co2_ug": used.taken * LOCATION_MG,
             "uncovered_wh": used.rest, "uncovered_co2_ug": used.rest * MARKET_MG,
             "estimated_lines": used.substituted,
-            "grid_import_wh": import.value(), "grid_co2_ug": co2.value(),
+            "grid_import_wh": import, "grid_co2_ug": import.map(|it| i128::from(it) * LOCATION_MG),
         });
         assert_has(
             &district.rows(&format!("months/month={month}/"))[0],
@@ -209,10 +225,12 @@ fn incremental_sync_at_every_seal_matches_a_full_replay_and_the_expected_totals(
         assert!(stepped.files() == full.files());
         // Three tenants and the battery purchase 5 kWh per interval, and the certificate covers
         // 0.4 kWh. The park's own factors of 0.5 and 0.6 kg/kWh do not count. The plant supplies
-        // all of that, so the park imports nothing.
+        // all of that, so the park imports nothing. A month's account counts the 8 kWh that the
+        // battery kept as consumption, and not again when it returns them.
+        let used = if is_billing { 24_000 } else { 16_000 };
         let july = json!({
-            "settlement": "final", "generated_wh": 24_000, "consumed_wh": 16_000,
-            "green_wh": 16_000, "exported_wh": 0, "purchased_wh": 20_000, "uncovered_wh": 19_600,
+            "settlement": "final", "generated_wh": 24_000, "consumed_wh": used,
+            "green_wh": used, "exported_wh": 0, "purchased_wh": 20_000, "uncovered_wh": 19_600,
             "purchased_co2_ug": 11_474_000_000_i64, "uncovered_co2_ug": 11_948_160_000_i64,
             "lines": 16, "corrections": 1, "notes": i32::from(is_billing),
             "grid_import_wh": 0, "grid_co2_ug": 0, "grid_import_basis": "estimated",
@@ -222,7 +240,10 @@ fn incremental_sync_at_every_seal_matches_a_full_replay_and_the_expected_totals(
         assert_has(&months[0], july);
         assert_has(
             &months[1],
-            json!({"settlement": "final", "green_wh": 8_000, "grid_co2_ug": 8_000 * LOCATION_MG}),
+            json!({
+                "settlement": "final", "green_wh": 24_000 - used, "consumed_wh": 32_000 - used,
+                "grid_co2_ug": 8_000 * LOCATION_MG,
+            }),
         );
         assert_equals_carbon_reports(&park, &full);
         let closed = &full.rows("intervals/")[0];
@@ -253,10 +274,10 @@ fn correction_note_changes_green_energy_by_at_most_the_corrected_energy() {
     let months = full.rows("months/");
     let july = json!({
         "counted": true, "excluded": null, "withheld": null,
-        "consumed_wh": 16_000, "generated_wh": 23_000, "green_wh": 15_000,
+        "consumed_wh": 24_000, "generated_wh": 23_000, "green_wh": 23_000,
     });
     assert_has(&months[0], july);
-    assert_has(&months[1], json!({"counted": true, "green_wh": 8_000}));
+    assert_has(&months[1], json!({"counted": true, "green_wh": 0}));
 }
 
 #[test]
