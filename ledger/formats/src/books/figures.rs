@@ -31,8 +31,8 @@ fn wide(energy: Observed<WattHours>) -> Figure {
 }
 
 impl ParkFigures {
-    /// The figures of a month, at an emission factor in mg/kWh. `whole` is its reconciliation, if it
-    /// is over and read. Without that, the month keeps its `traced` totals.
+    /// The figures of a month, at an emission factor in mg/kWh. `whole` is its reconciliation, if
+    /// it is over and read. Without that, the month keeps its `traced` totals.
     pub fn of_month(
         whole: Option<&Reconciliation>,
         traced: Observed<ParkUse>,
@@ -86,8 +86,8 @@ impl ParkFigures {
         }
     }
 
-    /// Sets the green energy to the generation that stayed. `by_points` is the solar energy that the
-    /// points sent out together. Only interval meters measure that, and so what the lines lost.
+    /// Sets the green energy to the generation that stayed. `by_points` is the solar energy that
+    /// the points sent out together. Only interval meters measure that, and so what the lines lost.
     pub(super) fn derive_green(&mut self, by_points: Option<i128>) {
         let Some(generated) = self.generated.value().filter(|it| *it > 0) else {
             self.green = self.generated;

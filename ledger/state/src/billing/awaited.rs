@@ -23,7 +23,9 @@ impl State {
             let register = self.readings.latest(meter.id).map(|(at, _)| at);
             let latest = register.max(self.billing.latest_energy(meter.id));
             let from = latest.map_or(meter.from, DeliveryInterval::next).max(open);
-            let due = from.plus(lag);
+            // A hand-read meter has nothing more to report before its next round.
+            let is_periodic = self.billing.is_periodic(meter.id, from);
+            let due = if is_periodic { from } else { from.plus(lag) };
             let from = self.after_round(meter, from).min(end);
             let is_awaited = due < end && self.occupant(meter, due.max(from)).is_some();
             (if is_awaited { from } else { end }, meter.id)
