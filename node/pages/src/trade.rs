@@ -1,6 +1,6 @@
 //! The Trade page: automatic trading, orders, fills and solar contracts.
 //!
-//! Each form leads to a [review](form_review), which checks the input and embeds the actions to sign.
+//! Each form leads to a [review](form_review), which checks it and embeds the actions to sign.
 
 mod automatic;
 mod contracts;

@@ -521,10 +521,10 @@ fn figures(trace: &GreenTrace, curtailed: Option<i128>, year: u32) -> Vec<Figure
         .limited_to(trace.connected_w),
     ];
 
-    // The hours of a hand-read point are estimates alone, and cannot show that a limit is met.
+    // The hours of a hand-read point are estimates alone.
     let mut points = trace.points.values();
     if points.any(|it| 2 * it.not_measured > trace.intervals) {
-        all.iter_mut().for_each(Figure::withdraw_pass);
+        all.iter_mut().for_each(Figure::mark_as_estimate);
     }
     all
 }

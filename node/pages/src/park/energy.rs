@@ -38,8 +38,13 @@ pub(super) fn figures(day: &ParkDay) -> Markup {
     let sums @ [solar, traded, savings, avoided] =
         [day.solar(), day.traded(), day.savings(), day.avoided_ug()];
     let has_estimates = day.intervals.values().any(|it| it.is_estimate);
+    // Meters that were registered with a past date have no settlements before the close.
+    let has_no_meters = day
+        .intervals
+        .values()
+        .all(|it| it.load == Some(0) && it.solar == Some(0));
     let figure = |(icon, color), label: String, sum: Sum, (scale, unit): (i128, &str), note| {
-        if sum.value == Some(0) && has_estimates {
+        if sum.value == Some(0) && (has_estimates || has_no_meters) {
             return stat(icon, color, &label, "–", "", &tr!("Not measured"));
         }
         let Some(value) = sum.value else {

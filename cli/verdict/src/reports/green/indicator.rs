@@ -55,6 +55,8 @@ pub struct Figure {
     /// `None` if it is withheld or has no denominator.
     pub(super) value: Option<i128>,
     pub(super) is_upper_bound: bool,
+    /// Whether it rests on estimated hours, so that it bounds nothing.
+    is_estimate: bool,
     /// `None` if the result cannot be determined.
     pub is_met: Option<bool>,
 }
@@ -75,6 +77,7 @@ impl Figure {
             asked: String::new(),
             value,
             is_upper_bound: false,
+            is_estimate: false,
             is_met: None,
         };
         figure.judged()
@@ -95,6 +98,12 @@ impl Figure {
     /// Leaves a limit undetermined, unless it is missed.
     pub(super) fn withdraw_pass(&mut self) {
         self.is_met = self.is_met.filter(|is_met| !is_met);
+    }
+
+    /// An estimate cannot show that a limit is met.
+    pub(super) fn mark_as_estimate(&mut self) {
+        self.is_estimate = true;
+        self.withdraw_pass();
     }
 
     /// An upper bound can prove that a value is low, but never that it is high.
@@ -128,6 +137,7 @@ impl Figure {
     /// The value with its unit.
     pub fn text(&self) -> String {
         match self.value.map(|value| self.amount(value)) {
+            Some(value) if self.is_estimate => format!("≈ {value}"),
             Some(value) if self.is_upper_bound => tr!("at most {}", value),
             value => value.unwrap_or_else(|| "–".to_owned()),
         }
