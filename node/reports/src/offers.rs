@@ -119,17 +119,17 @@ impl<'a> Buyer<'a> {
 
         let grid = grid_price(point.id, at, (registry, genesis))?;
         let wheeling = registry.price_schedule(genesis).terms(at).wheeling;
-        let need = self.usual_need(at)?;
-        let own_price = self.usual_price(at, grid, wheeling, registry, genesis)?;
-
         let rated = energy_per_interval(registry.lease(point, at).connection_w);
-        let quantity = left.min(rated).min(need);
+        let most = left.min(rated).min(self.usual_need(at)?);
+        let quantity = Some(WattHours(most.0 - most.0 % QUANTITY_MIN.0)).filter(|it| it.0 > 0)?;
+
+        let own_price = self.usual_price(at, quantity, grid, wheeling, (registry, genesis))?;
         let delivered = Price(price.0 + wheeling.0);
-        (delivered < own_price && quantity >= QUANTITY_MIN).then_some(Offer {
+        (delivered < own_price).then_some(Offer {
             point: point.id,
             first: at,
             last: at,
-            quantity: WattHours(quantity.0 - quantity.0 % QUANTITY_MIN.0),
+            quantity,
             price,
             delivered,
             grid,
@@ -154,16 +154,16 @@ impl<'a> Buyer<'a> {
         least.or_else(|| self.measured().map(|(_, line)| line.tranches.need).min())
     }
 
-    /// The lowest mean price that the point paid to the pool and the grid together, on the days
-    /// with this interval's grid prices. `None` if there was no such day, because ratings do not
-    /// show what the pool would charge.
+    /// The lowest mean price that the point paid for its cheapest `quantity`, on the days with this
+    /// interval's grid prices. An order takes its energy out of the pool, so it replaces that part
+    /// first. `None` without such a day, because ratings do not show what the pool would charge.
     fn usual_price(
         &self,
         at: DeliveryInterval,
+        quantity: WattHours,
         grid: Price,
         wheeling: Price,
-        registry: &Registry,
-        genesis: &Genesis,
+        (registry, genesis): (&Registry, &Genesis),
     ) -> Option<Price> {
         if !self.point.enrolled && self.point.scheduled.is_none() {
             return Some(grid);
@@ -176,8 +176,9 @@ impl<'a> Buyer<'a> {
             let Some((_, line)) = own.filter(|(_, line)| line.tranches.need.0 > 0) else {
                 return delivered;
             };
-            let saved = i128::from(line.pool.need.0) * i128::from(grid.0 - delivered.0);
-            Price(grid.0 - narrow(saved / i128::from(line.tranches.need.0)))
+            let pooled = line.pool.need.min(quantity);
+            let saved = i128::from(pooled.0) * i128::from(grid.0 - delivered.0);
+            Price(grid.0 - narrow(saved / i128::from(quantity.0)))
         };
         let days = self.pool?.comparable(at, registry, genesis);
         days.into_iter().map(mean_price).min()
