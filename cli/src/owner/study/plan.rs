@@ -1,8 +1,8 @@
 //! The recommended plan for a goal: new solar, a battery if it pays, and green power for the rest.
 //!
-//! The landlord builds at the main meter, so a step's gain is the fall in the utility's bill from one
-//! quote to the next, without any revenue of new exports. Money is in nano-yuan and energy in Wh,
-//! both per year.
+//! The landlord builds at the main meter, so a step's gain is the fall in the utility's bill from
+//! one quote to the next, without any revenue of new exports. Money is in nano-yuan and energy in
+//! Wh, both per year.
 
 use serde::Serialize;
 use wattle_formats::books::narrow;

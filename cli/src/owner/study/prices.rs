@@ -5,6 +5,7 @@ use tr::tr;
 use wattle_checks::price_change::PriceChange;
 use wattle_defaults::park::{self, TERMS};
 use wattle_formats::metering::{LoadProfile, MeterSetup};
+use wattle_formats::record::BasicCharge;
 use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::days::Days;
 use wattle_market::interval::DeliveryInterval;
@@ -43,6 +44,12 @@ pub(super) struct Prices {
     pub(super) tenant_demand: Price,
     #[serde(skip)]
     pub(super) demand_choice: Option<DemandChoice>,
+    /// The charge per kVA on the park's recorded bills, which no equipment changes.
+    #[serde(skip)]
+    pub(super) capacity_charge: Option<BasicCharge>,
+    /// Whether the energy prices are those of the park's recorded bills.
+    #[serde(skip)]
+    pub(super) is_billed: bool,
     #[serde(skip)]
     rates: CalendarTariff,
     /// A meter that counts the tariff's bands, if they are known.
@@ -71,6 +78,8 @@ impl Prices {
             calendars,
             demand,
             capacity,
+            capacity_charge,
+            is_billed,
         } = tariff(args, hours.as_ref())?;
         let named = args
             .days
@@ -117,6 +126,8 @@ impl Prices {
             demand_choice: per_kw
                 .zip(per_kva)
                 .map(|(per_kw, per_kva)| DemandChoice { per_kw, per_kva }),
+            capacity_charge: capacity_charge.filter(|_| demand == Price::ZERO),
+            is_billed,
             rates,
             band_meter: windows.map(|windows| MeterSetup {
                 windows,
@@ -199,6 +210,8 @@ pub(super) struct NamedTariff {
     pub(super) calendars: Vec<Calendar>,
     pub(super) demand: Option<Price>,
     pub(super) capacity: Option<Price>,
+    pub(super) capacity_charge: Option<BasicCharge>,
+    pub(super) is_billed: bool,
 }
 
 fn tariff(args: &StudyArgs, hours: Option<&Hours>) -> Result<NamedTariff, Failure> {
@@ -208,6 +221,8 @@ fn tariff(args: &StudyArgs, hours: Option<&Hours>) -> Result<NamedTariff, Failur
         calendars: published::calendars(),
         demand: None,
         capacity: None,
+        capacity_charge: None,
+        is_billed: false,
     };
 
     if let Some(recorded) = args.recorded_tariff.clone() {
@@ -255,5 +270,7 @@ fn tariff(args: &StudyArgs, hours: Option<&Hours>) -> Result<NamedTariff, Failur
         rates: table.prices,
         demand: table.demand,
         capacity: table.capacity,
+        capacity_charge: None,
+        is_billed: false,
     })
 }

@@ -27,7 +27,7 @@ pub(super) struct UtilityMonth {
     pub(super) exported: i64,
     pub(super) demand_charge: i128,
     pub(super) export_revenue: i128,
-    /// Energy and demand charges, less the revenue of exports.
+    /// Energy, demand and capacity charges, less the revenue of exports.
     pub(super) bill: i128,
 }
 
@@ -65,14 +65,18 @@ pub(super) fn month(
         purchases += cost(import, retail);
         export_revenue += cost(solar, terms.feed_in) + cost(export - solar, terms.export);
     }
-    let demand_charge = demand_charge(prices.demand, peak, intervals, prices.offset());
+
+    let monthly = |price, peak_wh| demand_charge(price, peak_wh, intervals, prices.offset());
+    let demand_charge = monthly(prices.demand, peak);
+    let by_capacity = prices.capacity_charge;
+    let capacity_charge = by_capacity.map_or(0, |it| monthly(it.price, i64::from(it.watts) / 4));
     UtilityMonth {
         month: prices.days.month(intervals[0]),
         imported,
         exported,
         demand_charge,
         export_revenue,
-        bill: purchases + demand_charge - export_revenue,
+        bill: purchases + demand_charge + capacity_charge - export_revenue,
     }
 }
 

@@ -145,18 +145,18 @@ fn battery_pays_for_the_exports_of_an_existing_plant() {
     let sun = |_, hour| if (10..14).contains(&hour) { 200.0 } else { 0.0 };
     let fixture = StudyFixture::new(28, &[("mill load", |_, _| 100.0), ("roof pv", sun)]);
     let plan = |feed_in| {
-        let options = format!("--uniform 0.8 --feed-in {feed_in} --demand 0 --goal 90 --roof 0kW");
+        let options = format!("--uniform 0.8 --feed-in {feed_in} --demand 0 --goal 90");
+        let options = format!("{options} --roof 0kW --carbon-factor 0.5");
         fixture.json(&options)["plan"].clone()
     };
     assert_eq!(plan(0.5)["no_battery"], "does_not_pay");
 
     let plan = plan(0.1);
-    let capacity = plan["battery"]["capacity"].as_f64().unwrap() / 1e3;
-    let stored = (capacity * 0.9 / 0.9_f64.sqrt()).min(1_600.0);
-    let highest = 365.0 * stored * (0.9 * 0.8 - 0.1) - 0.02 * 900.0 * capacity;
-    let gain = yuan(&plan["steps"][0]["annual_gain"]);
-    assert!(
-        (0.93..1.001).contains(&(gain / highest)),
-        "{gain} of {highest}"
+    let step = &plan["steps"][0];
+    let returned = step["avoided_kg"].as_f64().unwrap() / 0.5;
+    let upkeep = 0.02 * yuan(&step["investment"]);
+    assert_near(
+        yuan(&step["annual_gain"]),
+        returned * (0.8 - 0.1 / 0.9) - upkeep,
     );
 }

@@ -53,7 +53,7 @@ impl BilledPrices {
         Some(by_demand.map_or(Price::ZERO, |it| it.price))
     }
 
-    /// The park's tariff with the bills' prices, and with its published table's where they have none.
+    /// The park's tariff with the bills' prices, or else with its published table's.
     pub(super) fn tariff(&self, state: &State, at: DeliveryInterval) -> Option<NamedTariff> {
         let mut rates = first_tariff(state, at)?;
         let table = resembling(&rates);
@@ -62,6 +62,7 @@ impl BilledPrices {
         let capacity = by_capacity.map(|it| it.price);
 
         let mut name = tr!("the park's own");
+        let is_billed = !self.bands.is_empty();
         if self.bands.iter().any(|it| !repeats(it, &rates)) {
             (name, rates) = (tr!("the utility's bills"), self.rates());
         }
@@ -71,6 +72,8 @@ impl BilledPrices {
             calendars,
             demand: table.and_then(|it| it.demand),
             capacity: capacity.or(table.and_then(|it| it.capacity)),
+            capacity_charge: by_capacity,
+            is_billed,
         })
     }
 
@@ -104,8 +107,8 @@ fn repeats(bill: &UtilityLines, rates: &CalendarTariff) -> bool {
     })
 }
 
-/// Each quarter hour at a bill's prices, in a month of the year from 0. A bill that has no hours for
-/// that month keeps its own, and a band that it lacks has the price of the nearest one.
+/// Each quarter hour at a bill's prices, in a month of the year from 0. A bill that has no hours
+/// for that month keeps its own, and a band that it lacks has the price of the nearest one.
 fn day_of(bill: &UtilityLines, month: u32, kind: DayKind) -> Vec<PriceRange> {
     let has_hours = bill.windows.iter().any(|it| it.months & (1 << month) != 0);
     let month = if has_hours { month } else { bill.month.0 % 12 };

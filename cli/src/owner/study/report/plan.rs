@@ -35,7 +35,7 @@ pub(super) fn add_answer(document: &mut Document, study: &Study, plan: &Plan) {
     ];
     let connection = plan.quote.iter().flat_map(connection::warnings);
     let limits = limits.into_iter().flatten().chain(connection);
-    let sentences = limits.chain(prices(plan)).chain([assumed(plan)]);
+    let sentences = limits.chain(prices(study, plan)).chain([assumed(plan)]);
     document.notes([Vec::from_iter(sentences).join(" ")]);
 }
 
@@ -192,7 +192,7 @@ fn exports(study: &Study, plan: &Plan) -> Option<String> {
 }
 
 /// What the equipment's gain rests on. The title names the tariff.
-fn prices(plan: &Plan) -> Vec<String> {
+fn prices(study: &Study, plan: &Plan) -> Vec<String> {
     let built = plan
         .steps
         .iter()
@@ -211,33 +211,30 @@ fn prices(plan: &Plan) -> Vec<String> {
     let dependence = match 100 * spread / gain.max(1) {
         0 => None,
         share @ 1.. => Some(tr!(
-            "Their daily spread gives {0}% of the gain; at two thirds of it, payback takes {1}.",
+            "Its daily spread gives {0}% of the gain; at two thirds of it, payback takes {1}.",
             share,
             paybacks
         )),
         share => Some(tr!(
-            "Their daily spread costs {0}% of the gain; at two thirds of it, payback takes {1}.",
+            "Its daily spread costs {0}% of the gain; at two thirds of it, payback takes {1}.",
             -share,
             paybacks
         )),
     };
 
-    let mut sentences = vec![tr!("The prices of the tariff above are held constant.")];
+    let mut sentences = vec![tr!("The tariff above is held constant.")];
     sentences.extend(dependence);
-    sentences.push(tr!(
-        "A market buyer should give its own bills' prices with --price."
-    ));
+    if !study.prices.is_billed {
+        sentences.push(tr!(
+            "A market buyer should give its own bills' prices with --price."
+        ));
+    }
     sentences
 }
 
 fn assumed(plan: &Plan) -> String {
-    let roof = plan
-        .roof_w
-        .map_or_else(|| tr!("no limit"), |it| format!("{} kW", kilo(it)));
     tr!(
-        "Assumed: --roof {0}, --solar-price {1} CNY/kW, --battery-price {2} CNY/kWh and \
-         --green-premium {3} CNY/kWh.",
-        roof,
+        "Assumed: --solar-price {0} CNY/kW, --battery-price {1} and --green-premium {2} CNY/kWh.",
         plan.solar_price,
         plan.battery_price,
         price(plan.green_premium)
@@ -245,9 +242,13 @@ fn assumed(plan: &Plan) -> String {
 }
 
 fn also_assumed(study: &Study, plan: &Plan) -> String {
+    let roof = plan
+        .roof_w
+        .map_or_else(|| tr!("no limit"), |it| format!("{} kW", kilo(it)));
     let text = tr!(
-        "Also assumed: --solar-yield {0} kWh/kW, --feed-in {1} CNY/kWh, --demand {2} CNY/kW, \
-         --discount-rate {3}, --carbon-factor {4} kg/kWh.",
+        "Also assumed: --roof {0}, --solar-yield {1} kWh/kW, --feed-in {2} CNY/kWh, --demand {3} \
+         CNY/kW, --discount-rate {4}, --carbon-factor {5} kg/kWh.",
+        roof,
         study.locality.yield_kwh_per_kw,
         price(study.prices.terms.feed_in),
         price(study.prices.demand),
