@@ -1,4 +1,4 @@
-//! `wattle-testnet demo` and its shell, against the transcripts in the READMEs and the demo's guide.
+//! `wattle-testnet demo` and its shell, against the transcripts in the READMEs and the guide.
 
 use std::fs;
 use std::io::{Read as _, Write as _};

@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Mutex, MutexGuard};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 use rustix::process::{Pid, Signal, kill_process};
@@ -190,9 +190,14 @@ impl NodeProcess {
     pub fn status(&self) -> anyhow::Result<Status> {
         let client = Client::new(std::slice::from_ref(&self.url))?;
         let client = client.with_timeout(Duration::from_secs(5));
-        client
-            .status()
-            .with_context(|| format!("node {} is not responding", self.id))
+
+        // A stall of this process can use up the time without the node being at fault.
+        let started = Instant::now();
+        let mut status = client.status();
+        if status.is_err() && started.elapsed() > Duration::from_millis(5_500) {
+            status = client.status();
+        }
+        status.with_context(|| format!("node {} is not responding", self.id))
     }
 
     /// Peak resident memory in kilobytes, if available.
