@@ -121,6 +121,8 @@ pub enum Reason {
     Empty,
     /// The energy was sold ahead.
     DeliversOrder,
+    /// Energy from the grid is not cheap, but a later delivery needs it.
+    FillsForOrder,
 }
 
 /// One step of a plan: a single interval or, further ahead, several. Energies are expected values.
@@ -469,6 +471,8 @@ impl Program<'_> {
         let capacity = self.site.battery.capacity.0 as f64;
         let flows = [done.stored, done.filled, done.given, done.sold];
         let greatest = flows.into_iter().fold(0.0, f64::max);
+        let is_no_dearer_delivery =
+            |it: &Span| it.from > span.from && it.due > 0.0 && it.buy <= span.buy;
         match greatest {
             _ if greatest <= little => match held {
                 _ if held >= capacity - little => (Reason::Full, span.buy),
@@ -482,6 +486,9 @@ impl Program<'_> {
             _ if greatest == done.stored => (Reason::StoresSun, span.sell),
             _ if greatest == done.filled && held < span.reserve - little => {
                 (Reason::FillsReserve, span.buy)
+            }
+            _ if greatest == done.filled && self.spans.iter().any(is_no_dearer_delivery) => {
+                (Reason::FillsForOrder, span.buy)
             }
             _ if greatest == done.filled => (Reason::FillsInCheapHours, span.buy),
             _ if greatest == done.sold => (Reason::SellsInDearHours, span.sell),

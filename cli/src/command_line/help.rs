@@ -164,9 +164,8 @@ fn overview(root: &Command) -> String {
         }
     }
     lines.push(tr!(
-        "Examples: wattle COMMAND --help. More commands by topic: wattle commands"
+        "More: wattle COMMAND --help, wattle commands, wattle manual (shell completions)"
     ));
-    lines.push(tr!("Shell completions and man pages: wattle manual DIR"));
     lines.join("\n")
 }
 

@@ -133,7 +133,13 @@ pub(crate) fn run(args: &WhatIfArgs, output: &mut Output<'_>) -> Result<(), Fail
         period.to.unwrap_or(OPEN_END),
     ))?;
     let document = basis.document(tr!("What-if settlement"), |document| {
-        add_content(document, &answer, &change)
+        add_content(document, &answer, &change);
+        if basis.coverage.provisional_intervals > 0 && basis.coverage.estimated_lines > 0 {
+            document.notes([tr!(
+                "Open months are as first settled, with estimates in place of any readings that \
+                 arrived later. Their amounts can differ greatly from the bills."
+            )]);
+        }
     });
     output.document(
         &WhatIfReport {

@@ -54,6 +54,7 @@ pub(crate) fn run(
         return offline(args, export, settings, output);
     }
     let park = Park::open(settings)?;
+    output.show_times(park.offset());
     let (client, participant) = park.private_of(&args.who)?;
     let registry = park.registry()?;
     let office = park.office(&registry);
@@ -98,6 +99,7 @@ fn offline(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let leaves = Leaves::verified(export, args.policy.as_ref(), settings)?;
+    output.show_times(leaves.genesis.body().utc_offset_minutes);
     let owner = leaves.view.map(|view| view.participant);
     let accounts = LoggedAccounts::read(leaves.entries()?, leaves.size, owner)?;
     let named = args.who.participant.as_ref();

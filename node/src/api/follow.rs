@@ -37,7 +37,7 @@ pub(super) async fn log(
     let (parts, _) = request.into_parts();
     let key = authenticated_key(&parts, &api)?;
     let caller = reader(&api, key).await?;
-    let names = ["from", "wait_ms", "restores", "lang", "participant"];
+    let names = ["from", "participant", "wait_ms", "restores", "lang"];
     let parameters = Parameters::parse(parts.uri.query(), &names)?;
     let participant = parameters.optional("participant")?.map(ParticipantId);
     match participant {

@@ -142,13 +142,16 @@ pub(crate) fn new_passphrase(
     }
 
     let missing = || {
-        Failure::usage(
-            tr!("no passphrase was provided for the new key"),
+        // Setup backs its keys up, so it has no --no-passphrase.
+        let remedy = if settings.questions_short_passphrase {
+            tr!("specify --passphrase-file FILE, or run the command in a terminal")
+        } else {
             tr!(
                 "specify --passphrase-file FILE or --no-passphrase, or run the command in a \
                  terminal"
-            ),
-        )
+            )
+        };
+        Failure::usage(tr!("no passphrase was provided for the new key"), remedy)
     };
     let first = ask(settings, &tr!("New passphrase: ")).ok_or_else(missing)?;
     if first.is_empty() {

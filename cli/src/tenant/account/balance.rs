@@ -39,6 +39,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
+    output.show_times(park.offset());
     let (client, participant) = park.private_of(args)?;
     let registry = park.registry()?;
     let report = AccountReport::fetch(&park, &registry, &client, participant)?;

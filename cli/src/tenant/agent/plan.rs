@@ -274,6 +274,7 @@ pub(super) fn reason_text(reason: Reason) -> String {
         Reason::ServesDearHours => tr!("supply at peak"),
         Reason::SellsInDearHours => tr!("sell at peak"),
         Reason::DeliversOrder => tr!("deliver order"),
+        Reason::FillsForOrder => tr!("charge for order"),
         Reason::CutsPeak => tr!("peak shaving"),
         Reason::KeepsReserve => tr!("keep reserve"),
         Reason::WaitsForDearerHours => tr!("wait for peak"),

@@ -39,6 +39,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
+    output.show_times(park.offset());
     let (client, participant) = park.private_of(&args.who)?;
     let open = client.orders(participant)?;
     let mut points = park.registry()?.points;

@@ -10,6 +10,7 @@ use wattle_formats::record::{FeedInPrice, HandReadPool, ReadingRule, RestatedFac
 use wattle_formats::registration::ParticipantId;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
+use wattle_market::settlement::ParkTerms;
 use wattle_market::units::WattHours;
 use wattle_office::plan::order::{self, Execution, Trader};
 use wattle_office::plan::plant_terms;
@@ -219,6 +220,18 @@ fn a_mistyped_rating_fails_the_yield_until_it_is_corrected() {
         yield_check(&office.oldest_draft().1),
         (CheckOutcome::Passed, None)
     );
+}
+
+/// Reviews a new export price in a park whose plant has its own price of 0.225.
+pub(super) fn set_export_price(export: &str) -> Reviewed {
+    let office = park(EDITIONS.newest(), "100kW", "0.225");
+    let desk = office.desk();
+    let terms = ParkTerms {
+        export: price(export),
+        ..desk.park().registry.terms
+    };
+    let from = at("2027-02-01");
+    desk.action(Action::SetTerms { from, terms })
 }
 
 #[test]
