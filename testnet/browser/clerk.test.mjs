@@ -38,7 +38,7 @@ test("the month's page starts with the next step, and has nothing to reconcile y
 test("70 readings take three page loads, despite a reload and a lost connection", async () => {
   let loads = 0;
   page.on("load", () => loads++);
-  await submit(page, "[data-next] a");
+  await submit(page, '[data-next] a[href^="/office/meters"]');
   assert.equal(await page.inputValue("[name=at]"), "2026-12-01T00:00");
   assert.equal(await page.locator("[name$=demand]").count(), 2);
   for (const meter of numbers(70)) await page.fill(register(meter), `${1000 + 10 * meter}`);
