@@ -82,7 +82,10 @@ fn open_month_lists_the_meters_whose_readings_are_missing() {
         (awaited.from, awaited.meters),
         (at("2026-11-01"), vec![MILL_METER, SHOP_METER])
     );
-    assert_eq!(Office::new().state().missing_readings(), None);
+
+    // The round completes November. Nothing has been measured on the one day since then.
+    let awaited = Office::new().state().missing_readings().unwrap();
+    assert_eq!(awaited.from, at("2026-12-01"));
 }
 
 #[test]
