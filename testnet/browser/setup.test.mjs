@@ -26,6 +26,14 @@ async function fill(fields) {
   await submit(page, "[data-direct] button");
 }
 
+/** The page reloads itself after a signature, which would abort any other navigation. */
+async function sign(expected) {
+  await setup.sign(expected);
+  await page.waitForFunction(
+    () => document.readyState === "complete" && !document.querySelector("[data-requests]"),
+  );
+}
+
 async function upload(lines) {
   const buffer = Buffer.from(lines.join("\n"));
   await page.setInputFiles("[type=file]", { name: "sheet.csv", mimeType: "text/csv", buffer });
@@ -57,7 +65,7 @@ test("a park without a sheet enters its payee, prices, tenant list and readings"
   await check(page, "setup-checklist");
   await submit(page, "#payee a");
   await fill({ "legal name": "青岛园区管理有限公司", bank: "ICBC", "bank account": "6222001" });
-  await setup.sign(/6222001/);
+  await sign(/6222001/);
 
   await page.goto(`${url}/office/settings`);
   await check(page, "setup-settings");
@@ -80,7 +88,7 @@ test("a park without a sheet enters its payee, prices, tenant list and readings"
   await page.waitForSelector("[data-import] button");
   assert.match(await page.textContent("#preview"), new RegExp(`too early.*${month}-01`));
   await importFile();
-  await setup.sign(/冷库/);
+  await sign(/冷库/);
 
   await page.goto(`${url}/office`);
   await page.waitForSelector("#warnings");
@@ -132,7 +140,7 @@ test("each purchase of green power adds to the year's total", async () => {
     await check(page, "setup-purchase");
     await page.selectOption("[name=kind]", "certificates");
     await fill({ energy, reference: `G${energy}` });
-    await setup.sign(total);
+    await sign(total);
   }
 
   await page.goto(`${url}/office/year/purchase?year=${year}`);
