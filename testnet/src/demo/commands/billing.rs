@@ -24,7 +24,7 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "combined.py",
     "driver.py",
     "estimates.py",
-    "guide.py",
+    "first_months.py",
     "large_office.py",
     "leases.py",
     "move_in.py",

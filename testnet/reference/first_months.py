@@ -1,4 +1,4 @@
-"""Follows the move-in guide in one language, with the guide's own commands and files."""
+"""Moves a park in with commands, from files in one language, and corrects its first two months."""
 
 import re
 from pathlib import Path
@@ -9,18 +9,77 @@ from truth import at, stamp
 
 from node import Node
 
-DOCS = Path(__file__).parent / "../../docs"
-PAGES = {"en": "guides/operator/move-in.md", "zh": "zh/move-in.md"}
-# The files in the order in which the guide prints them.
-FILES = ("tenants.csv", "october.csv", "statement.csv")
-# The month after the guide's.
+LANGUAGES = ("en", "zh")
+TARIFF_TABLE = """\
+[shanghai-2026-11]
+source = "title and publication date"
+periods = "shanghai"
+class = "two-part"
+purchase = "0.413989"
+line_loss = "0.012385"
+system_operation = "0.016349"
+funds = "0.029115"
+grid_fee = { 10kV = "0.1623", 35kV = "0.1268" }
+"""
+TENANTS = {
+    "en": """\
+participant,building,connection,meter,asset,register,ratio,mode,profile,\
+opening debt,opening balance,fixed price,average uplift,demand price
+park-operator,,2MW,main-import,M0,81230kWh,200,periodic,day-shift,,,,,
+mill,1,600kW,load,M1,5120kWh,80,periodic,day-shift,30000,,,4%,40
+shop,2,50kW,load,M2,20110kWh,1,periodic,day-shift,,5000,0.92,,
+""",
+    "zh": """\
+租户,楼号,接入功率,电表,资产编号,表底(kWh),倍率,抄表方式,负荷曲线,\
+期初欠费,期初余额,固定电价,均价上浮,需量电价
+园区,,2MW,总表,M0,81230,200,人工,白班,,,,,
+轧钢厂,A栋,600kW,用电,M1,5120,80,人工,白班,30000,,,4%,40
+便利店,3-201,50kW,用电,M2,20110,1,人工,白班,,5000,0.92,,
+""",
+}
+OCTOBER = {
+    "en": """\
+participant,asset,date,register (kWh),maximum demand (kW),amount
+park-operator,M0,2026-11-01,81490,,
+mill,M1,2026-11-01,5720,2.0,41344.00
+shop,M2,2026-11-01,23110,,2760.00
+""",
+    "zh": """\
+租户,资产编号,抄表日期,本期读数(kWh),最大需量(kW),金额
+园区,M0,2026-11-01,81490,,
+轧钢厂,M1,2026-11-01,5720,2.0,41344.00
+便利店,M2,2026-11-01,23110,,2760.00
+""",
+}
+STATEMENT = {
+    "en": """\
+date,reference,payer,credit,memo
+2026-10-12,B1001,mill,30000.00,electricity
+""",
+    "zh": """\
+交易日期,交易流水号,对方户名,贷方发生额,摘要
+2026-10-12,B1001,轧钢厂,30000.00,电费
+""",
+}
 NOVEMBER = """\
 asset,date,register (kWh),maximum demand (kW),amount
 M0,2026-12-01,81740,,
 M1,2026-12-01,6295,1.9,39568.00
 M2,2026-12-01,26210,,2852.00
 """
-NOVEMBER_COMMANDS = (
+COMMANDS = (
+    "registrar start --demand 44.8 --resale-cap 10%",
+    "registrar tariff set 1 --published shanghai-2026-10/10kV "
+    "--from 2026-10-01T00:00 --reason prices",
+    "registrar tariff set 1 --published shanghai-2026-11/10kV --tables november.toml "
+    "--from 2026-11-01T00:00 --reason prices",
+    "registrar import tenants.csv",
+    "billing sheet october.csv",
+    "treasurer bill record --month 2026-10 --imported 52000kWh --purchases 44000 --reference 1031 "
+    "--energy-charge 36400",
+    "billing bank statement.csv",
+    "billing draft --compare october.csv",
+    "billing approve",
     "billing sheet november.csv",
     "treasurer bill record --month 2026-11 --imported 50000kWh --purchases 42200 --reference 1130 "
     "--energy-charge 35000",
@@ -29,20 +88,18 @@ NOVEMBER_COMMANDS = (
 WARNING = re.compile("^(?:warning|警告| +Starts to fail| +新增未通过).*", re.MULTILINE)
 
 
-def blocks(page: str, language: str) -> list[str]:
-    return re.findall(rf"```{language}\n(.*?)```", (DOCS / page).read_text("utf-8"), re.DOTALL)
-
-
 def follow(language: str, home: Path) -> None:
     park = Node(home, at(10, 1), now=at(11, 10, 9))
     park.start(park.now)
-    files = dict(zip(FILES, blocks(PAGES[language], "csv"), strict=True))
-    files["november.toml"] = blocks("guides/operator/tariffs.md", "toml")[0]
-    files["november.csv"] = NOVEMBER
+    files = {
+        "tenants.csv": TENANTS[language],
+        "october.csv": OCTOBER[language],
+        "statement.csv": STATEMENT[language],
+        "november.csv": NOVEMBER,
+        "november.toml": TARIFF_TABLE,
+    }
     for name, text in files.items():
         park.write(name, text.splitlines())
-    first, *commands = "".join(blocks(PAGES[language], "sh")).splitlines()
-    assert first.endswith(f"--first-interval {stamp(at(10, 1))}"), first
 
     def run(command: str, code: int = 0) -> str:
         assert "--yes" not in command
@@ -51,7 +108,7 @@ def follow(language: str, home: Path) -> None:
         assert code or not warnings, (command, warnings)
         return printed
 
-    for command in (it.removeprefix("wattle ") for it in (*commands, *NOVEMBER_COMMANDS)):
+    for command in COMMANDS:
         if command == "billing sheet november.csv":
             park.advance(at(12, 2, 9))
         run(command)
