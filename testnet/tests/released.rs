@@ -12,9 +12,10 @@ use wattle_state::ledger::Ledger;
 
 /// The first two are a trading day. The others close and correct a month, from the fourth on with
 /// leases. The fifth and sixth have a reading day and a hand-read two-way meter, whose registers
-/// the fifth netted. The last three share a common area and the losses, and the seventh bills by
-/// reading periods. The eighth has a roof, an undelivered order and no main export meter.
-const LOGS: [(&str, u64, &str); 8] = [
+/// the fifth netted. From the sixth on, they share a common area, and the seventh bills by reading
+/// periods. The eighth has a roof, an undelivered order and no main export meter. The ninth has a
+/// plant with its own price, pool limits, a restated factor and a utility bill without exports.
+const LOGS: [(&str, u64, &str); 9] = [
     (
         "7532650",
         6_074,
@@ -54,6 +55,11 @@ const LOGS: [(&str, u64, &str); 8] = [
         "6cbedd15",
         5_305,
         "95eb25bb15445dc0e21848a1f6101b9efca1444f033ce82de27f751314cb02f7",
+    ),
+    (
+        "c9319961",
+        35_459,
+        "64cc9d11e8a5b35ef4b5cd125c3420b04646312651b861a2b9f654eed7a4ef07",
     ),
 ];
 
