@@ -53,7 +53,7 @@ impl ParkFigures {
         figures.at_factor(factor_mg)
     }
 
-    /// A trace tells a battery's export from the plants', and stands in for a missing load curve.
+    /// A trace tells a battery's export from the plants', and replaces a missing load curve.
     fn of_account(account: &SolarAccount, traced: Option<ParkUse>) -> ParkFigures {
         let mut figures = ParkFigures {
             generated: wide(account.total.generated),
