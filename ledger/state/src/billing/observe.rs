@@ -144,6 +144,9 @@ impl State {
                 let end = tenancy.end(tenancy.point_of(meter, range.last));
                 let end = end.map_or(DeliveryInterval(u64::MAX), |it| it.minus(1));
                 all.in_use.insert(*id, (start, end));
+                if matches!(meter.kind, MeterKind::Generation | MeterKind::Export) {
+                    all.of_plants.insert(*id);
+                }
             }
         }
 

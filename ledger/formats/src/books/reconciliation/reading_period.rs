@@ -3,7 +3,7 @@
 use crate::registration::MeterId;
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::units::WattHours;
 
@@ -57,6 +57,8 @@ impl ReadingPeriod {
 pub struct HandReadMeters {
     /// When each of the tenants' meters was in use, as far as that limits the month's readings.
     pub in_use: BTreeMap<MeterId, (DeliveryInterval, DeliveryInterval)>,
+    /// Those among them that count generation or exports.
+    pub of_plants: BTreeSet<MeterId>,
     /// Whether the month before had no reading period, so that its opening registers have a lead.
     pub is_first_period: bool,
 }

@@ -8,7 +8,7 @@ use crate::books::{
     PlantInputs,
 };
 use crate::registration::{MeterKind, ParticipantId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use wattle_market::daylight::Daylight;
 use wattle_market::interval::{IntervalRange, LocalMonth};
 use wattle_market::point::PointId;
@@ -90,6 +90,25 @@ impl ClosedMonth<'_> {
     pub(super) fn has_unknown_output(&self) -> bool {
         self.unread_sellers()
             .any(|id| self.all.restated(id, self.month).generated == 0)
+    }
+
+    /// Whether a plant ran on the bills' days, but is on no bill. If it misses its first round, an
+    /// opening register near the reading day closes the month, and gives its meter no days.
+    pub(super) fn has_unbilled_plant(&self) -> bool {
+        let Some(meters) = self.hand_read_meters() else {
+            return false;
+        };
+
+        let rows = self.accounts.iter().flat_map(|(_, it)| &it.meters);
+        let billed = BTreeSet::from_iter(rows.map(|it| it.meter));
+        let days = self
+            .reading_period()
+            .map_or(self.period(), |it| it.tenants.into());
+        let mut unbilled = meters.of_plants.difference(&billed);
+        unbilled.any(|it| {
+            let in_use = meters.in_use.get(it);
+            in_use.is_some_and(|it| days.overlap((*it).into()) > ROUND_SPREAD)
+        })
     }
 
     /// Whether it is still unknown what left a plant's point.

@@ -64,10 +64,15 @@ impl ClosedMonth<'_> {
         }
 
         let outputs = self.outputs();
-        let generated = sum(outputs.iter().map(|it| it.generated));
-        let surplus = sum(outputs.iter().map(|it| it.surplus));
+        let lacks_plant = self.has_unbilled_plant();
+        let total = |part: fn(&Output<'_>) -> Figure| match sum(outputs.iter().map(part)) {
+            billed if lacks_plant => Observed::new(billed.value().filter(|it| *it > 0), false),
+            all => all,
+        };
+        let generated = total(|it| it.generated);
+        let surplus = total(|it| it.surplus);
         let from_grid = self.export_by_grid(&outputs);
-        let has_all_sellers = self.unread_sellers().next().is_none();
+        let has_all_sellers = !lacks_plant && self.unread_sellers().next().is_none();
         let by_points = self.export_of_points().filter(|_| has_all_sellers);
         // A restatement names no interval, so it never adds green energy.
         let by_points = by_points.map(|it| (it + self.restated_sum(|it| it.generated)).max(0));
