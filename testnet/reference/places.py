@@ -194,6 +194,7 @@ def of_reports(park: Node, case: Case) -> dict[str, Figures]:
     assert abs(divided + kept - green["park"]["green"]) <= 0.005 * divided, green
     has_hours = not any(it.profile for it in case.meters)
     assert any(it["is_met"] for it in green["figures"]) == has_hours, green["figures"]
+    assert has_hours or "at most" not in park.text(f"carbon green {EXPORT} --month {DECEMBER}")
     return {
         "carbon green": energies(green["park"]) | {"share": observed(green["green_share"], 100)},
         "carbon own": energies(own["park"]),
@@ -257,14 +258,35 @@ def compare(park: Node, case: Case, is_closed: bool) -> Figures:
     return places["account"]
 
 
+def close(park: Node) -> None:
+    park.run(f"billing approve --month {DECEMBER} --yes --reason checked")
+    park.advance(park.now + 3 * 96 + 1)
+    park.await_close(DECEMBER)
+
+
+def check_unread_plant(park: Node, case: Case) -> None:
+    """Nobody reads the roof's meter, so no place may say that it made nothing."""
+    meters = found(park, case)
+    park.sign_in("treasurer")
+    owner.page_with(park, "/?lang=en", ["Not measured"])
+    assert "0.00 kWh" not in owner.text_of(park, "/?lang=en")
+
+    enter(park, case, [it for it in meters if it.kind != "generation"])
+    close(park)
+    park.advance(park.now + 1)
+    park.run("log export --out export")
+    park.sign_in("treasurer")
+    assert not owner.year_rows(park, DECEMBER[:4])[DECEMBER]["Solar generation, kWh"]
+    sums = owner.published(park, "山东")["months"][DECEMBER]["sums"]
+    assert sums["generated_wh"] is None and sums["consumed_wh"] > 0, sums
+
+
 def check(park: Node, case: Case) -> None:
     enter(park, case, found(park, case))
     drafted = compare(park, case, is_closed=False)
     assert drafted["generated"][1] and drafted["imported"][1], drafted
 
-    park.run(f"billing approve --month {DECEMBER} --yes --reason checked")
-    park.advance(park.now + 3 * 96 + 1)
-    park.await_close(DECEMBER)
+    close(park)
     assert compare(park, case, is_closed=True) == drafted
 
     change = f"--meter 1 --ratio 501/500 --from {stamp(PERIOD.start)} --reason nameplate"
