@@ -38,6 +38,7 @@ const LISTS: ItemsPerEvent = ItemsPerEvent {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Energy {
     pub(super) generated: i64,
+    /// It includes what the batteries lost or kept.
     pub(super) consumed: i64,
 }
 
@@ -214,7 +215,7 @@ fn profile(number: u16, tenants: u16, calendar: &Calendar) -> ParkProfile {
 }
 
 fn energy(profile: &ParkProfile, period: Range<DeliveryInterval>) -> Energy {
-    let sum = |kind| {
+    let sum = |kind| -> i64 {
         let meters = profile.meters.iter().filter(|meter| meter.meter == kind);
         meters
             .flat_map(|meter| meter.energy.range(period.clone()))
@@ -223,6 +224,6 @@ fn energy(profile: &ParkProfile, period: Range<DeliveryInterval>) -> Energy {
     };
     Energy {
         generated: sum(MeterKind::Pv),
-        consumed: sum(MeterKind::Load),
+        consumed: sum(MeterKind::Load) + sum(MeterKind::Charge) - sum(MeterKind::Discharge),
     }
 }
