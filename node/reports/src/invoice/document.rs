@@ -30,9 +30,7 @@ pub fn bundle(bills: &[Bill]) -> Option<Document> {
     let mut all = bills.iter().map(Bill::layout);
     let mut first = all.next()?;
     for next in all {
-        first.push(Block::Html(
-            html! { section.sheet { h1 { bdi { (next.title) } } (next.body()) } },
-        ));
+        first.sheet(next);
     }
     Some(first)
 }

@@ -422,6 +422,29 @@ fn a_closing_statement_after_the_round_has_the_share_of_the_final_bill() {
 }
 
 #[test]
+fn a_closing_statement_itemizes_every_open_month_in_a_terminal() {
+    let mut office = with_tenants(new_park(20), &[THE_MILL]);
+    office.advance("2026-09-22");
+    read(&mut office, "MILL,2026-09-20,1000");
+    office.advance("2026-10-06");
+    read(&mut office, "MILL,2026-10-05,1500");
+    form(&mut office, "form=move-out&point=1&from=2026-10-05");
+
+    let mut text = Vec::new();
+    let (statement, _) = office.desk().closing_statement("mill");
+    statement.write_text(&mut text).unwrap();
+    let text = String::from_utf8(text).unwrap();
+    let amounts = |label| {
+        let lines = text.lines().filter_map(|it| it.strip_prefix(label));
+        Vec::from_iter(lines.map(|it| yuan(&it.replace(',', "").replace(" CNY", "")).0))
+    };
+
+    let totals = amounts("Bill total: ");
+    assert_eq!(totals.len(), 2, "{text}");
+    assert_eq!(amounts("Amount to pay: "), [totals[0] + totals[1]]);
+}
+
+#[test]
 fn a_notice_after_a_missed_reading_catches_up_like_the_final_bill() {
     let mut office = sharing_park();
     let months = [
