@@ -85,6 +85,9 @@ struct ClockRollback {
     epoch: Epoch,
     counter: Counter,
     intervals: BTreeSet<DeliveryInterval>,
+    /// Whether the meter is held only for a restart or jump that was seen on this clock.
+    #[serde(default)]
+    explains_hold: bool,
 }
 
 /// What the ledger says about the meter. It is stored, so that it applies during an outage too.
@@ -347,6 +350,7 @@ impl Meter {
                 tracing::warn!(meter = %self.id, count, "unverified clock; readings discarded");
             }
             self.kept.counter = held.counter;
+            self.kept.held_from.take_if(|_| held.explains_hold);
             self.discard(|reading| held.intervals.contains(&reading.interval));
             self.is_dirty = true;
         }
@@ -363,6 +367,7 @@ impl Meter {
                 epoch: now.epoch.clone(),
                 counter: self.kept.counter.clone(),
                 intervals: BTreeSet::new(),
+                explains_hold: false,
             });
         }
         !is_wrong
@@ -393,7 +398,7 @@ impl Meter {
         let taken = self.kept.counter.sample(sample, limits);
         self.is_dirty |= self.kept.counter.unconfirmed_since() != awaited;
         if let Some(since) = self.kept.counter.broken_at.take() {
-            self.hold(since);
+            self.hold_for_jump(since);
         }
         if let Ok(readings) = &taken {
             if self.kept.serial.is_empty() && !serial.is_empty() {
@@ -414,7 +419,23 @@ impl Meter {
             .held_from
             .get_or_insert(DeliveryInterval::containing(since).minus(1));
         self.discard(|reading| reading.interval > from && reading.interval.end() <= since);
+        if let Some(clock) = &mut self.kept.provisional {
+            clock.explains_hold = false;
+        }
         self.is_dirty = true;
+    }
+
+    /// A clock that is set back makes ordinary use look like a jump, so this hold is undone with
+    /// the clock's samples.
+    fn hold_for_jump(&mut self, since: Timestamp) {
+        let clock = self.kept.provisional.as_ref();
+        let is_only_cause =
+            self.kept.held_from.is_none() || clock.is_some_and(|it| it.explains_hold);
+
+        self.hold(since);
+        if let Some(clock) = &mut self.kept.provisional {
+            clock.explains_hold = is_only_cause;
+        }
     }
 
     /// Whether a total is one at which the counter has stopped. It stays so, even if the power

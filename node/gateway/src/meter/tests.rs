@@ -200,6 +200,39 @@ fn readings_after_a_counter_restart_or_jump_are_held_until_a_reset_is_recorded()
 }
 
 #[test]
+fn a_clock_that_is_set_back_during_an_outage_holds_no_readings() {
+    let mut bench = Bench::new(0);
+    bench.run(0..17, |minute| 1_000 * minute);
+    for minute in 137..160 {
+        bench.poll(minute * 60, 1_000 * minute.cast_signed(), -7_200, false);
+    }
+    assert!(bench.meter.kept.held_from.is_some());
+
+    bench.meter = open(bench.folder.path(), 1);
+    bench.run(160..182, |minute| 1_000 * minute);
+    assert_eq!(
+        bench.signed(),
+        [(15, 15_000), (165, 165_000), (180, 180_000)]
+    );
+}
+
+#[test]
+fn a_true_jump_stays_held_after_an_outage() {
+    // The jump comes before the wrong clock, or during an outage in which the clock is right.
+    for (offline_from, ahead) in [(60, 3_600), (17, 0)] {
+        let mut bench = Bench::new(0);
+        bench.run(0..17, |minute| minute);
+        bench.run(17..offline_from, |minute| 60_000 + minute);
+        for minute in offline_from..90 {
+            bench.poll(minute * 60, 60_000 + minute.cast_signed(), ahead, false);
+        }
+
+        bench.run(90..140, |minute| 60_000 + minute);
+        assert_eq!(bench.signed(), [(15, 15)]);
+    }
+}
+
+#[test]
 fn stalled_counter_is_still_flagged_after_a_gateway_restart() {
     let mut bench = Bench::new(5_000);
     assert!(bench.meter.is_stalled(WattHours(5_000), true));
