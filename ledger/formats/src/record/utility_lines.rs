@@ -4,7 +4,7 @@ use super::grid::are_windows_valid;
 use super::{Audience, DemandLine, Record};
 use crate::event::Action;
 use crate::limits::TEXT_BYTES_MAX;
-use crate::metering::{BANDS, BandWindow};
+use crate::metering::{BANDS, BandWindow, band_with_hours};
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use wattle_market::interval::LocalMonth;
@@ -144,9 +144,62 @@ impl UtilityLines {
     }
 
     /// Whether the lines add up to those charges, within 1%.
-    pub fn explain(&self, purchases: i128) -> bool {
+    pub fn add_up_to(&self, purchases: i128) -> bool {
         self.remainder(purchases)
             .is_some_and(|it| it.abs() * 100 <= purchases.abs() * EXPLAINED_PERCENT)
+    }
+
+    /// Whether they add up to those charges, or the tenants' prices include the remainder.
+    pub fn explain(&self, purchases: i128) -> bool {
+        let is_billed = self.bills_remainder && self.surcharge.is_some();
+        self.add_up_to(purchases) || is_billed && self.remainder(purchases).is_some()
+    }
+
+    /// The charge for the added losses at the bands' mean price, in nano-yuan. It is zero if the
+    /// bands include those losses, because they add up to the bill's `imported` energy.
+    pub fn unlisted_losses(&self, imported: WattHours) -> i128 {
+        let added = i128::from(self.added_losses.0);
+        let in_bands = self.band_energy();
+        if 2 * (i128::from(imported.0) - in_bands) < added {
+            return 0;
+        }
+
+        let charge = self.energy_charge().unwrap_or(0).saturating_mul(added);
+        charge.checked_div(in_bands).unwrap_or(0)
+    }
+
+    /// The remainder per kWh that the tenants' prices include. Shared losses are billed as further
+    /// kWh at those prices, so the charge for the added losses is then left out. `None` if the
+    /// remainder is billed but unknown.
+    pub fn billed_remainder(
+        &self,
+        purchases: i128,
+        imported: WattHours,
+        shares_losses: bool,
+    ) -> Option<Price> {
+        if !self.bills_remainder {
+            return Some(Price::ZERO);
+        }
+
+        let mut remainder = self.remainder(purchases)?;
+        let mut energy = self.band_energy();
+        let losses = self.unlisted_losses(imported);
+        if shares_losses && losses > 0 {
+            remainder -= losses;
+            energy += i128::from(self.added_losses.0);
+        }
+        Some(Price(remainder.checked_div(energy)?.try_into().ok()?))
+    }
+
+    /// A band's price, or that of the nearest band if the bill prints none.
+    pub fn nearest_price(&self, band: u8) -> Option<Price> {
+        let has_price = self.prices.map(|price| price.is_some());
+        self.prices[band_with_hours(usize::from(band).min(BANDS - 1), has_price)]
+    }
+
+    fn band_energy(&self) -> i128 {
+        let energies = self.energies.iter().flatten();
+        energies.map(|energy| i128::from(energy.0)).sum()
     }
 
     /// The same in the form that version 0.8 and earlier read, if the bill has a demand.
@@ -209,6 +262,21 @@ mod tests {
         assert!(!lines.explain(purchases));
         lines.prices[1] = None;
         assert_eq!(lines.remainder(purchases), None);
+    }
+
+    #[test]
+    fn added_losses_are_left_out_of_the_remainder_only_if_they_are_shared() {
+        // The bill charges 0.60 CNY for 1,000 kWh and 50 kWh of losses, and a levy of 0.02 on both.
+        let mut lines = UtilityLines::new(LocalMonth(0));
+        lines.energies = Some([0, 0, 1_000_000, 0, 0].map(WattHours));
+        lines.prices[2] = Some(Price(600_000));
+        lines.added_losses = WattHours(50_000);
+        lines.bills_remainder = true;
+
+        let purchases = 651 * i128::from(Money::YUAN.0);
+        let billed = |is_shared| lines.billed_remainder(purchases, WattHours(1_050_000), is_shared);
+        assert_eq!(billed(true), Some(Price(20_000)));
+        assert_eq!(billed(false), Some(Price(51_000)));
     }
 
     #[test]
