@@ -4,9 +4,12 @@ use super::ClosedMonth;
 use crate::books::{LeaseHours, average_price};
 use crate::metering::BANDS;
 use crate::record::{BasicCharge, DemandLine, UtilityLines};
+use crate::registration::{MeterKind, ParticipantId};
 use std::collections::BTreeMap;
 use wattle_market::point::PointId;
 use wattle_market::units::Price;
+
+const MONTH_DAYS: i128 = 30;
 
 #[derive(Clone, Copy)]
 pub(super) struct UtilityInputs<'a> {
@@ -23,6 +26,11 @@ pub(super) struct BandPrices<'a> {
     hours: &'a LeaseHours,
     /// The mean of those prices, in micro-yuan per kWh.
     pub(super) mean: i128,
+    /// What a kWh costs in each band, with any billed remainder.
+    costs: [Option<i128>; BANDS],
+    /// The same for a measured kWh, which is less if more was billed in its band than can have been
+    /// supplied.
+    measured_costs: [Option<i128>; BANDS],
 }
 
 impl<'a> ClosedMonth<'a> {
@@ -67,11 +75,96 @@ impl<'a> ClosedMonth<'a> {
         let mut known = self.all.inputs.restored.hours.get(&self.month)?.iter();
         let energies = lines.energies?.map(|it| i128::from(it.0));
         let mean = average_price(lines.energy_charge()?, energies.iter().sum());
+        let imported = self.close.utility_bill.as_ref()?.imported;
+        let remainder = lines.billed_remainder(self.utility_charges()?, imported, false)?;
+        let remainder = i128::from(remainder.0);
+
+        let costs = lines.prices.map(|it| Some(i128::from(it?.0) + remainder));
         Some(BandPrices {
             energies,
             prices: lines.prices,
             hours: known.find(|it| it.windows == lines.windows)?,
-            mean: mean.filter(|it| *it > 0)?,
+            mean: mean.map(|it| it + remainder).filter(|it| *it > 0)?,
+            costs,
+            measured_costs: costs,
+        })
+    }
+
+    /// Whether registers or intervals give the hours of all of a bill's energy.
+    pub(super) fn is_timed(&self, id: ParticipantId) -> bool {
+        self.bill_details(id).is_some_and(|it| it.untimed == 0)
+    }
+
+    /// Values the kWh that were billed in a band beyond its supply at the prices of the bands in
+    /// which they are missing. The supply is unknown while a plant's output is.
+    pub(super) fn within_supply(&self, mut bands: BandPrices<'a>) -> BandPrices<'a> {
+        if self.has_unknown_output() || self.has_unbilled_plant() {
+            return bands;
+        }
+
+        let billed = self.timed_energy(&bands);
+        let limits = self.band_limits(&bands, &billed);
+
+        let missing = |band: usize| (bands.energies[band] - billed[band]).max(0);
+        let Some(elsewhere) = mean_cost(&bands.costs, missing) else {
+            return bands;
+        };
+        for (band, cost) in bands.measured_costs.iter_mut().enumerate() {
+            let excess = billed[band] - limits[band];
+            if let Some(cost) = cost.as_mut().filter(|it| excess > 0 && **it > elsewhere) {
+                *cost -= (*cost - elsewhere).saturating_mul(excess) / billed[band].max(1);
+            }
+        }
+        bands
+    }
+
+    /// The grid energy of the timed bills in each of the utility's bands.
+    fn timed_energy(&self, bands: &BandPrices<'_>) -> [i128; BANDS] {
+        let mut sums = [0_i128; BANDS];
+        for (id, account) in self.accounts.iter().filter(|(id, _)| self.is_timed(*id)) {
+            let points = Vec::from_iter(account.signed_meters().map(|(point, _)| point));
+            let by_price = self.all.books.bill_inputs.energies.get(&(*id, self.month));
+
+            for (price, energy) in by_price.into_iter().flatten() {
+                // A price that spans several bands says nothing about any one of them.
+                let intervals = bands.intervals_at(*price, &points).into_iter().flatten();
+                let own = Vec::from_iter((0..BANDS).zip(intervals).filter(|it| *it.1 > 0));
+                if let [(band, _)] = own[..] {
+                    sums[band] = sums[band].saturating_add(*energy);
+                }
+            }
+        }
+        sums
+    }
+
+    /// The utility's kWh in each band plus all generation and discharge. A reading period can be
+    /// longer than the utility's month, and has other days at one end.
+    fn band_limits(&self, bands: &BandPrices<'_>, billed: &[i128; BANDS]) -> [i128; BANDS] {
+        let own = self.sum(|it| {
+            let kinds = [
+                MeterKind::Generation,
+                MeterKind::Discharge,
+                MeterKind::Export,
+            ];
+            kinds.map(|kind| it.metered(kind).max(0)).iter().sum()
+        });
+        let own = own + self.restated_sum(|it| it.generated).max(0);
+        let supplied = bands
+            .energies
+            .iter()
+            .sum::<i128>()
+            .saturating_add(own)
+            .max(1);
+        let used = billed.iter().copied().fold(0, i128::saturating_add);
+
+        let day = self.reading_period().map_or(1, |it| i128::from(it.day));
+        let other_days = (day - 1).min(32 - day);
+        bands.energies.map(|energy| {
+            let limit = energy
+                .saturating_add(own)
+                .saturating_mul(used.max(supplied))
+                / supplied;
+            limit.saturating_mul(MONTH_DAYS + other_days) / MONTH_DAYS
         })
     }
 }
@@ -83,31 +176,49 @@ impl BandPrices<'_> {
         &self,
         energies: &BTreeMap<Option<Price>, i128>,
         points: &[PointId],
+        is_timed: bool,
     ) -> Option<i128> {
+        let costs = if is_timed {
+            &self.measured_costs
+        } else {
+            &self.costs
+        };
+
         let mut cost = 0_i128;
         for (price, energy) in energies {
-            let price = (*price)?;
-            let mut tariffs = points.iter().filter_map(|it| self.hours.points.get(it));
-            let intervals = tariffs.find_map(|it| self.hours.prices.get(&(*it, price)))?;
-            cost = cost.saturating_add(energy.saturating_mul(self.mean_in(intervals)));
+            let intervals = self.intervals_at(*price, points)?;
+            cost = cost.saturating_add(energy.saturating_mul(self.mean_in(intervals, costs)));
         }
         average_price(cost, energies.values().sum())
     }
 
+    /// The number of intervals in each band in which some points pay a price.
+    fn intervals_at(&self, price: Option<Price>, points: &[PointId]) -> Option<&[u32; BANDS]> {
+        let price = price?;
+        let mut tariffs = points.iter().filter_map(|it| self.hours.points.get(it));
+        tariffs.find_map(|it| self.hours.prices.get(&(*it, price)))
+    }
+
     /// The mean price in some intervals of each band, with each band's import spread over its
     /// hours. Where the park imported nothing, only a printed price is known.
-    fn mean_in(&self, intervals: &[u32; BANDS]) -> i128 {
-        let mean = |weight: &dyn Fn(usize) -> i128| {
-            let priced = (0..BANDS).filter_map(|it| Some((weight(it), self.prices[it]?.0)));
-            let cost = priced.clone().map(|(own, price)| own * i128::from(price));
-            average_price(cost.sum(), priced.map(|it| it.0).sum())
-        };
+    fn mean_in(&self, intervals: &[u32; BANDS], costs: &[Option<i128>; BANDS]) -> i128 {
         let energy = |band: usize| {
             self.energies[band] * i128::from(intervals[band])
                 / i128::from(self.hours.bands[band].max(1))
         };
-        mean(&energy)
-            .or_else(|| mean(&|band| intervals[band].into()))
+        mean_cost(costs, energy)
+            .or_else(|| mean_cost(costs, |band| intervals[band].into()))
             .unwrap_or(self.mean)
     }
+}
+
+/// The weighted mean of the bands that have a cost.
+fn mean_cost(costs: &[Option<i128>; BANDS], weight: impl Fn(usize) -> i128) -> Option<i128> {
+    let priced = (0..BANDS).filter_map(|band| Some((weight(band), costs[band]?)));
+    let cost = priced.clone().map(|(own, cost)| own.saturating_mul(cost));
+    let weights = priced.map(|(own, _)| own);
+    average_price(
+        cost.fold(0, i128::saturating_add),
+        weights.fold(0, i128::saturating_add),
+    )
 }

@@ -36,7 +36,7 @@ pub(super) struct Weighting<'a> {
     untimed: i128,
     /// The bill's own charge for demand or capacity, or the extremes of a missing one.
     basic_charges: Vec<PossibleCharge>,
-    /// The part of a capacity charge that only fees can have passed on, and the sum of the fees.
+    /// The part of a basic charge that only fees can have passed on, and the sum of the fees.
     fees: (i128, i128),
 }
 
@@ -74,18 +74,18 @@ impl<'a> ClosedMonth<'a> {
 
         let mut leases = import.leases.values();
         let is_passed_on = leases.any(|it| it.demand_price > 0 || it.capacity_charge > 0);
-        let has_capacity = inputs.basic.is_some_and(|it| it.is_capacity) && !is_passed_on;
-        let capacity = basic_charges.first().filter(|_| has_capacity);
+        let is_left_to_fees = inputs.basic.is_some_and(|it| it.price.0 > 0) && !is_passed_on;
+        let basic = basic_charges.first().filter(|_| is_left_to_fees);
         let fees = self.sum(|it| it.grid.fees.max(0));
 
         Some(Weighting {
             month: *self,
             import,
-            band_prices: self.band_prices(inputs),
+            band_prices: self.band_prices(inputs).map(|it| self.within_supply(it)),
             billed,
             charges: self.utility_charges()?,
             untimed: self.untimed_import(import),
-            fees: (capacity.map_or(0, |it| it.amount.min(fees)), fees),
+            fees: (basic.map_or(0, |it| it.amount.min(fees)), fees),
             basic_charges,
         })
     }
@@ -228,7 +228,8 @@ impl Weighting<'_> {
         let by_price = by_price.get(&(id, self.month.month));
         let at_utility = self.band_prices.as_ref().zip(by_price);
         let at_utility = at_utility.and_then(|(bands, energies)| {
-            let own = bands.of_bill(energies, &Vec::from_iter(used.keys().copied()))?;
+            let points = Vec::from_iter(used.keys().copied());
+            let own = bands.of_bill(energies, &points, self.month.is_timed(id))?;
             Some((own, Estimate::exact(bands.mean.saturating_mul(self.billed))))
         });
 
