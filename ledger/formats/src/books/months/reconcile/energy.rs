@@ -40,13 +40,24 @@ impl ClosedMonth<'_> {
     pub(super) fn energy(&self) -> EnergyBalance {
         let billed = self.close.utility_bill.as_ref();
         let billed = billed.map(|it| (GridSource::UtilityBill, (it.imported, it.exported)));
-        let (source, totals) = self.main_meter().or(billed).unzip();
+        // The utility measured the days that a main meter without its closing reading prorates.
+        let is_read = self.close.sums.main_meter.is_some();
+        let sources = if is_read {
+            [self.main_meter(), billed]
+        } else {
+            [billed, self.main_meter()]
+        };
+        let (source, totals) = sources.into_iter().flatten().next().unzip();
         let imported = totals.map(|(imported, _)| imported);
         let none = source.map(|source| GridExport {
             source,
             energy: WattHours::ZERO,
         });
-        let export = self.stated_exports().next();
+        let export = if is_read {
+            self.stated_exports().next()
+        } else {
+            self.stated_exports().last()
+        };
         let export = export.or_else(|| none.filter(|_| self.possible_export() == Some(0)));
         let exported = export.map(|it| it.energy);
 

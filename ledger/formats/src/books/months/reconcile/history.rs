@@ -28,8 +28,12 @@ impl ClosedMonth<'_> {
     fn per_day(&self, energy: i128, period: IntervalRange) -> DailyUse {
         let day = i128::from(DeliveryInterval::PER_DAY);
         let lead = i128::from(self.lead(period));
+        let length = match lead {
+            0 => self.with_lead(period).length(),
+            _ => period.length() + lead,
+        };
         DailyUse {
-            energy: energy * day / (period.length() + lead),
+            energy: energy * day / length,
             is_short: lead > 0 || period.length() < day * i128::from(LIMITS.short_period_days),
         }
     }

@@ -111,10 +111,39 @@ impl ClosedMonth<'_> {
         })
     }
 
-    /// Whether the month's opening registers may have been read before it began.
+    /// How long after the month's start the opening registers were read. A reading day early in
+    /// the month gives that, if it fits the utility bill better than the month's start does.
+    fn opening_lag(&self) -> Option<u64> {
+        let period = self.all.inputs.restored.periods.get(&self.month)?;
+        let is_stated = self.all.books.supplement.opening_date.is_some();
+        if period.day == 1 || period.lead > 0 || is_stated || !self.is_first_period() {
+            return None;
+        }
+
+        let bill = self.close.utility_bill.as_ref()?;
+        let billed = i128::from(bill.imported.0);
+        let (metered, billed, days) = match self.close.sums.main_meter.zip(period.main) {
+            Some(((imported, _), days)) => (imported.0.into(), billed, days),
+            None => (
+                self.net_use(),
+                billed - i128::from(bill.exported.0),
+                period.tenants,
+            ),
+        };
+
+        let lag = u64::from(period.day.saturating_sub(1)) * DeliveryInterval::PER_DAY;
+        let error = |lag: u64| {
+            let length = IntervalRange::from(days).length() - i128::from(lag);
+            (metered.saturating_mul(self.period().length()) / length.max(1) - billed).abs()
+        };
+        (error(lag) < error(0)).then_some(lag)
+    }
+
+    /// Whether the month's opening registers may have been read on another day than its first.
     pub(super) fn has_uncertain_start(&self) -> bool {
         let recorded = self.all.inputs.restored.periods.get(&self.month);
         self.is_first_period() && recorded.is_some_and(|it| it.lead > 0)
+            || self.opening_lag().is_some()
     }
 
     /// How many intervals before its start a meter's period may really have begun.
@@ -125,6 +154,11 @@ impl ClosedMonth<'_> {
 
     /// A period that starts when its opening register was probably read.
     pub(super) fn with_lead(&self, read: IntervalRange) -> IntervalRange {
+        let has_opening = read.first == self.period().first && read.last > self.period().last;
+        if let Some(lag) = self.opening_lag().filter(|_| has_opening) {
+            return IntervalRange::new(read.first.plus(lag), read.last);
+        }
+
         let lead = self.lead(read) * u64::from(self.has_uncertain_start());
         IntervalRange::new(read.first.minus(lead), read.last)
     }
