@@ -8,6 +8,7 @@ mod grid;
 mod history;
 mod notes;
 mod overdue;
+mod papers;
 mod receivables;
 mod reconcile;
 mod sharing_records;
@@ -60,6 +61,7 @@ pub struct Books {
     utility: utility_records::UtilityRecords,
     estimated_load: estimated_load::EstimatedLoad,
     bill_inputs: bill_inputs::BillInputs,
+    papers: papers::Papers,
 }
 
 #[derive(Debug, Clone, Encode, Decode)]

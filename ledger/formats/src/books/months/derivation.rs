@@ -9,7 +9,7 @@ use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth, Local
 use wattle_market::point::PointId;
 use wattle_market::resale::BillingTerms;
 use wattle_market::tariff::{CalendarTariff, Tariff, TariffId};
-use wattle_market::units::{Money, Price};
+use wattle_market::units::{Money, Price, WattHours};
 
 use crate::billing::UtilityBill;
 use crate::event::Action;
@@ -20,7 +20,7 @@ use crate::record::{AverageInputs, AveragePrice, Record, SharingRule};
 use crate::registration::MeterId;
 
 /// The books do not know the park's time zone. In this one, its months have always begun.
-const EASTERNMOST_OFFSET: i16 = 14 * 60;
+pub(super) const EASTERNMOST_OFFSET: i16 = 14 * 60;
 /// Only one of a meter's latest readings can be recognized as moved.
 const READS_KEPT: usize = 8;
 
@@ -38,10 +38,12 @@ pub(super) enum Effect {
     Explained,
     /// It changes only the loss uplift of a month that shares energy. That month's bills decide.
     SharingRate(LocalMonth),
+    /// It gives a new main meter its ratio and its reading mode, which its registration cannot.
+    MainMeterSetup,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-enum Prices {
+pub(super) enum Prices {
     Seasonal(Tariff),
     ByCalendar(CalendarTariff),
 }
@@ -92,7 +94,13 @@ fn in_force<T>(versions: &Versions<T>, at: DeliveryInterval) -> Option<&T> {
 }
 
 impl Prices {
-    fn at(&self, at: DeliveryInterval, day: DayKind) -> Option<Price> {
+    /// Whether a workday has one price in all its hours.
+    pub(super) fn is_single(&self, from: DeliveryInterval) -> bool {
+        let price = |quarter| self.at(from.plus(quarter), DayKind::ALL[0]);
+        (1..DeliveryInterval::PER_DAY).all(|quarter| price(quarter) == price(0))
+    }
+
+    pub(super) fn at(&self, at: DeliveryInterval, day: DayKind) -> Option<Price> {
         match self {
             Prices::Seasonal(all) => all.check().is_ok().then(|| all.price(at, 0)),
             Prices::ByCalendar(all) => all.check().is_ok().then(|| all.price(at, 0, day)),
@@ -221,6 +229,49 @@ impl Derivation {
         let is_main = |id| !self.points.contains_key(id) && !billed.contains(id);
         let mut main = self.setups.iter().filter(|(id, _)| is_main(*id));
         self.is_partial || main.any(|(_, all)| in_force(all, at).is_some_and(|it| it.periodic))
+    }
+
+    /// A month's charges for purchases in nano-yuan, and their energy, once its bill is recorded.
+    pub(super) fn purchases(&self, month: LocalMonth) -> Option<(i128, WattHours)> {
+        let bill = self.utility_bills.get(&month)?;
+        let credit = self.export_credits.get(&month).copied().unwrap_or_default();
+        Some((
+            i128::from(bill.amount.0) + i128::from(credit.0),
+            bill.imported,
+        ))
+    }
+
+    /// Whether the office reads a meter by hand, and has entered no reading after some time.
+    pub(super) fn lacks_reading(&self, meter: MeterId, after: DeliveryInterval) -> bool {
+        let setup = self.setups.get(&meter).and_then(Versions::last_key_value);
+        let mut reads = self.reads.get(&meter).into_iter().flatten();
+        !self.is_partial
+            && setup.is_some_and(|(_, setup)| setup.periodic)
+            && reads.all(|read| read.interval < after)
+    }
+
+    /// The same for all meters of a point.
+    pub(super) fn lacks_readings_of(&self, point: PointId, after: DeliveryInterval) -> bool {
+        let mut meters = self.points.iter().filter(|(_, own)| **own == point);
+        !self.is_partial && meters.all(|(meter, _)| self.lacks_reading(*meter, after))
+    }
+
+    /// The points that have ever had a tariff.
+    pub(super) fn users_of(&self, tariff: TariffId) -> impl Iterator<Item = PointId> {
+        self.users.get(&tariff).into_iter().flatten().copied()
+    }
+
+    /// Whether an amendment keeps everything about a meter's setup but its hours.
+    pub(super) fn changes_only_hours(&self, amendment: &Amendment) -> bool {
+        let versions = self.setups.get(&amendment.meter);
+        let old = versions.and_then(|all| in_force(all, amendment.from));
+        old.is_some_and(|old| {
+            let windows = old.windows.clone();
+            *old == MeterSetup {
+                windows,
+                ..amendment.setup.clone()
+            }
+        })
     }
 
     fn is_unused(&self, tariff: TariffId) -> bool {

@@ -115,6 +115,7 @@ impl History {
 
 impl Books {
     pub(super) fn record_action_history(&mut self, author: PublicKey, action: &Action) {
+        let of_papers = self.read_papers(action);
         let history = &mut self.history;
         let closes = self.closes.len();
         let causes_listed_fact = matches!(
@@ -129,7 +130,8 @@ impl Books {
 
         let name = action.backdated().map_or(action.name(), |it| it.name());
         name.clone_into(&mut history.latest.0);
-        history.latest.1 = history.derivation.read(action);
+        let derived = history.derivation.read(action);
+        history.latest.1 = of_papers.unwrap_or(derived);
 
         match action {
             Action::SubmitReadings(_) | Action::SubmitEnergy(_) => {
@@ -310,9 +312,10 @@ impl Books {
     }
 
     /// The event of a fact that the ledger records as a correction, although it corrects nothing: a
-    /// registration, a month's first demand, an unchanged or recalculated value, or the terms of a
-    /// park that has no readings or orders yet. Call this before the books read the fact, and
-    /// deduct [`Books::unexplained_entries`] at the end.
+    /// registration, a month's first demand, what its sheet and utility bill first state, an
+    /// unchanged or recalculated value, or the terms of a park that has no readings or orders yet.
+    /// Call this before the books read the fact, and deduct [`Books::unexplained_entries`] at the
+    /// end.
     pub fn first_entry(&self, fact: &Fact) -> Option<u64> {
         let is_setup = !self.history.is_running;
         let is_explained = |action| self.history.effect_of(action) != Effect::Stated;
@@ -326,10 +329,12 @@ impl Books {
                     !self.history.demands.contains(&(it.point, it.first))
                 }
                 MeteringChange::Meter { before, after, .. } => {
-                    is_setup || is_explained("amend_meter") && before == after
+                    is_setup
+                        || self.history.effect_of("amend_meter") == Effect::MainMeterSetup
+                        || is_explained("amend_meter") && before == after
                 }
                 MeteringChange::Readings {
-                    removed: 1,
+                    removed: 0 | 1,
                     added: 1,
                     before,
                     after,

@@ -9,9 +9,9 @@ use bincode::{Decode, Encode};
 
 /// Books without a version start with their number of accounts, which is never this large.
 const HAS_VERSION: u64 = u64::MAX;
-/// Version 1 adds the supplement, version 2 the balances of shared losses, and version 3 the lines
-/// of utility bills, the estimated load and the bills' inputs.
-const VERSION: u32 = 3;
+/// Version 1 adds the supplement, version 2 the balances of shared losses, version 3 the lines of
+/// utility bills, the estimated load and the bills' inputs, and version 4 the first statements.
+const VERSION: u32 = 4;
 
 impl Encode for Books {
     fn encode<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
@@ -21,7 +21,8 @@ impl Encode for Books {
         self.history.sharing.balances.encode(encoder)?;
         self.utility.encode(encoder)?;
         self.estimated_load.encode(encoder)?;
-        self.bill_inputs.encode(encoder)
+        self.bill_inputs.encode(encoder)?;
+        self.papers.encode(encoder)
     }
 }
 
@@ -75,6 +76,9 @@ impl<Context> Decode<Context> for Books {
             books.bill_inputs = Decode::decode(decoder)?;
         } else {
             books.estimated_load = EstimatedLoad::since(books.history.curve_end());
+        }
+        if version >= 4 {
+            books.papers = Decode::decode(decoder)?;
         }
         Ok(books)
     }
