@@ -2,6 +2,7 @@
 
 mod text;
 
+use std::fmt;
 use std::str::FromStr;
 
 use wattle_formats::metering::BANDS;
@@ -71,6 +72,13 @@ impl SeasonHours {
         let named = named.filter(|(band, own)| !own.is_empty() && (*band != FLAT || is_uniform));
         let parts = named.map(|(band, own)| format!("{} {}", name(band), own.join(" ")));
         Vec::from_iter(parts).join(", ")
+    }
+}
+
+/// The hours of the day as they can be typed, without the season's months.
+impl fmt::Display for SeasonHours {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.text(|band| NAMES[usize::from(band)].to_owned()))
     }
 }
 
@@ -328,7 +336,7 @@ mod tests {
             let hours: SeasonHours = plain.parse().unwrap();
             assert_eq!(printed.parse().as_ref(), Ok(&hours), "{printed}");
 
-            let typed = hours.text(|band| NAMES[usize::from(band)].to_owned());
+            let typed = hours.to_string();
             assert_eq!(typed.parse::<SeasonHours>().unwrap().bands, hours.bands);
         }
     }

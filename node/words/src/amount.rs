@@ -88,11 +88,31 @@ pub fn price(text: &str) -> Result<Price, String> {
     Ok(Price(value))
 }
 
-/// A price as a utility prints it, with up to eight decimals, rounded to the ledger's six.
+/// A price as a utility prints it, with up to eight decimals, rounded to the ledger's six. It can
+/// be a sum of components, such as `0.4517 + 0.1263 - 0.0042`.
 pub fn printed_price(text: &str) -> Result<Price, String> {
     let finer = PRICE.map(|(names, decimals)| (names, decimals + 2));
-    let value = with_unit(text, &finer).expect("the empty unit ends every text")?;
-    Ok(Price(value.saturating_add(50 * value.signum()) / 100))
+    let component = |text: &str| with_unit(text, &finer).expect("the empty unit ends every text");
+    let text = plain(text);
+
+    // A dash without spaces is more likely a range or a slip, unless the text has other components.
+    let is_sum = text.contains('+') || text.contains(" - ");
+    let mut sum = 0_i64;
+    if is_sum {
+        for added in text.split('+') {
+            let mut parts = added.split('-').map(str::trim);
+            let first = parts
+                .next()
+                .filter(|it| !it.is_empty() || !added.contains('-'));
+            sum = sum.saturating_add(first.map_or(Ok(0), component)?);
+            for subtracted in parts {
+                sum = sum.saturating_sub(component(subtracted)?);
+            }
+        }
+    } else {
+        sum = component(&text)?;
+    }
+    Ok(Price(sum.saturating_add(50 * sum.signum()) / 100))
 }
 
 /// `1000`, `¥ 1,000.50` or `1000元`, with at most nine decimals.
@@ -271,10 +291,15 @@ mod tests {
             ("0.67876875", 678_769),
             ("67.876849分", 678_768),
             ("0.65", 650_000),
+            ("0.642117+0.1946", 836_717),
+            ("0.45168875 ＋ 12.63分 - 0.0042", 573_789),
+            ("0.45+-0.01", 440_000),
         ] {
             assert_eq!(printed_price(text), Ok(Price(micro)));
         }
-        assert!(printed_price("0.678768751").is_err());
+        for text in ["0.678768751", "0.45+", "0.45++0.1", "0.6-0.7"] {
+            assert!(printed_price(text).is_err(), "{text}");
+        }
     }
 
     #[test]
