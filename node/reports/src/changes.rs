@@ -12,10 +12,15 @@ use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::metering::{BillingRead, MeterValues};
 use wattle_formats::record::{Contact, LeaseReason};
 use wattle_formats::registration::{MeterId, ParticipantId, Point, TariffId};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 
 /// The reason in the `Backdate` of a lease, which every participant can read.
 pub const NEUTRAL_REASON: &str = "lease terms";
+
+/// The reason for the terms that a month's billing sheet states.
+pub fn sheet_reason(month: LocalMonth) -> String {
+    tr::tr!("the billing sheet for {}", month)
+}
 
 /// Details of retroactive changes that only their events record.
 #[derive(Debug, Clone, Default)]

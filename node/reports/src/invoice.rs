@@ -8,6 +8,7 @@ mod footprint;
 mod formulas;
 mod items;
 mod legacy;
+mod measure;
 mod meters;
 mod note_share;
 mod provisional_share;
@@ -274,7 +275,7 @@ impl Bill {
             .filter(|it| changes::replaces_metering(it, all, registry));
         let terms = backdated
             .clone()
-            .filter(|it| changes::replaces_terms(it, all, &invoice, registry));
+            .filter(|it| changes::replaces_terms(it, all, &invoice, registry, offset));
         let changes = metering
             .map(|it| it.event)
             .chain(terms.map(|it| it.event))
@@ -350,6 +351,7 @@ impl Bill {
         {
             item.shared_energy = share;
         }
+        bill.measure_items();
         bill.calculate_footprint();
         Some(bill)
     }
@@ -367,6 +369,19 @@ impl Bill {
             is_notice: true,
             ..self
         }
+    }
+
+    /// Makes a draft say that its tariff, or its feed-in price, is one that nobody has stated.
+    #[must_use]
+    pub fn with_default_prices(
+        mut self,
+        has_default_tariff: bool,
+        has_default_feed_in: bool,
+    ) -> Bill {
+        let has = |kind| self.draft.is_some() && self.items.iter().any(|it| it.kind == kind);
+        self.formulas.has_default_tariff = has_default_tariff && has(LineKind::GridEnergy);
+        self.formulas.has_default_feed_in = has_default_feed_in && has(LineKind::FeedIn);
+        self
     }
 
     /// The billing month.

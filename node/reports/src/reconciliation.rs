@@ -508,7 +508,7 @@ pub(crate) fn change_text(change: &Change, offset: i16, names: overcharge::Names
         ChangeKind::Meter => tr!("New meter"),
         ChangeKind::Handover => tr!("Meter handover"),
         ChangeKind::Replacement => tr!("Meter replacement"),
-        ChangeKind::Amendment => tr!("Corrected meter details"),
+        ChangeKind::Amendment => tr!("Meter hours or details"),
         ChangeKind::Readings => tr!("Corrected readings"),
         ChangeKind::Lease => tr!("Lease"),
         ChangeKind::Prices => tr!("New prices"),

@@ -1,11 +1,15 @@
 //! Which of the office's entries a bill mentions: those that replaced a value which it uses.
-//! A first entry is no change, and neither is a value that followed from other inputs.
+//! A first entry is no change, and neither is a value that followed from other inputs, or that the
+//! month's billing sheet or utility bill first stated.
 
 use wattle_client::api::{Invoice, Invoices, Registry};
 use wattle_formats::bill::{LineKind, Section};
 use wattle_formats::derived::Backdated;
 use wattle_formats::metering::{MeteringChange, MeteringCorrection};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_words::language::{Language, within};
+
+use crate::changes::{is_tariff, sheet_reason};
 
 /// Whether an entry only moved a reading to the end of its month, or set a tariff's new hours.
 fn is_derived(correction: &MeteringCorrection, registry: &Registry) -> bool {
@@ -58,7 +62,9 @@ pub(super) fn replaces_terms(
     all: &Invoices,
     invoice: &Invoice,
     registry: &Registry,
+    utc_offset_minutes: i16,
 ) -> bool {
+    let month = LocalMonth::of(own.first, utc_offset_minutes);
     let points = registry
         .points
         .iter()
@@ -76,6 +82,10 @@ pub(super) fn replaces_terms(
     {
         return false;
     }
+    if is_set_by_utility_bill(own, month, all, registry) {
+        return false;
+    }
+
     let row = points.clone().find(|it| Some(it.point.id) == own.point);
     let is_moving_in = registrations().any(|it| it.first == own.first && it.point == own.point);
     let has_earlier = |starts: Vec<DeliveryInterval>| starts.iter().any(|at| *at < own.first);
@@ -85,7 +95,8 @@ pub(super) fn replaces_terms(
         "assign_meter" => row.is_some_and(|it| {
             it.point.from != own.first && it.until.is_none_or(|end| end > own.first)
         }),
-        "set_lease" | "set_contract" => is_repeated || !is_moving_in,
+        "set_lease" => is_repeated || !is_moving_in && !is_sheet_reason(&own.reason, month),
+        "set_contract" => is_repeated || !is_moving_in,
         "set_capacity" => {
             let versions = registry.capacity.iter().flat_map(|it| &it.prices);
             has(invoice, |it| it == LineKind::Capacity)
@@ -110,11 +121,53 @@ pub(super) fn replaces_terms(
         "set_month_close" => {
             has(invoice, |it| matches!(it, LineKind::Demand | LineKind::Fee)) || is_repeated
         }
+        "set_tariff" if !is_repeated && is_sheet_reason(&own.reason, month) => false,
         "set_tariff" | "set_calendar_tariff" => has(invoice, |it| {
             !matches!(it, LineKind::FeedIn | LineKind::Export | LineKind::Fee)
         }),
         _ => true,
     }
+}
+
+/// Whether an entry is the last to set something that follows from its month's utility bill. Any
+/// earlier one for that month was replaced, and is mentioned.
+fn is_set_by_utility_bill(
+    own: &Backdated,
+    month: LocalMonth,
+    all: &Invoices,
+    registry: &Registry,
+) -> bool {
+    let earlier = registry
+        .utility_lines()
+        .iter()
+        .filter(|it| it.month <= month);
+    let mut latest = earlier.rev().take(2).peekable();
+    if latest.peek().is_none_or(|lines| lines.month != month) {
+        return false;
+    }
+
+    let is_same_item = |other: &Backdated| {
+        other.first == own.first
+            && (other.action == own.action || is_tariff(other) && is_tariff(own))
+    };
+    let is_last = !all
+        .backdated
+        .iter()
+        .any(|it| it.event > own.event && is_same_item(it));
+    is_last
+        && match own.action.as_str() {
+            "set_capacity" | "set_grid_terms" => true,
+            // The month after the last one at the utility's prices returns to the park's own.
+            _ => is_tariff(own) && latest.any(|lines| lines.surcharge.is_some()),
+        }
+}
+
+/// A tenant's view does not show whether a price preceded its readings, so its reason decides.
+fn is_sheet_reason(reason: &str, month: LocalMonth) -> bool {
+    let languages = [Language::English, Language::Chinese];
+    languages
+        .into_iter()
+        .any(|it| within(it, || sheet_reason(month)) == reason)
 }
 
 fn has(invoice: &Invoice, is_wanted: impl Fn(LineKind) -> bool) -> bool {

@@ -15,7 +15,7 @@ use wattle_words::table::Table;
 use wattle_words::{moment, shown};
 
 use super::capitals::capitals;
-use super::meters::days;
+use super::measure::Measure;
 use super::note_share::NoteShare;
 use super::{AmountDue, Bill, Item, vat};
 use crate::account::{Customer, Entry, EntryKind, bill_number};
@@ -463,30 +463,11 @@ pub(crate) fn charges(items: &[Item], total: String) -> Table {
             .push(item);
     }
     for item in sections.values().flatten() {
-        let energy = item.shared_energy.map_or(item.energy, |it| it.0.into());
-        let quantity = match (item.demand_w, energy) {
-            (Some(watts), _) => format!("{} kW", shown::kwh(watts)),
-            (None, 0) => {
-                let deducted = item.deducted_energy();
-                deducted.map_or_else(String::new, |it| format!("{} kWh", shown::short_kwh(it)))
-            }
-            (None, energy) => format!("{} kWh", shown::kwh(energy)),
-        };
-        let paid = if item.is_sale {
-            -item.amount
-        } else {
-            item.amount
-        } * energy.signum();
-        let average = (energy != 0)
-            .then(|| format!("≈{}", shown::decimal(paid, energy.abs() * 1_000_000, 4)));
-        let price = item.price.map(shown::price).or(average).unwrap_or_default();
-        let share = item
-            .prorated
-            .map(|(part, all)| format!(" × {}/{}", days(part), days(all)));
+        let measure = item.measure.or_else(|| Measure::of_item(item));
         table.row([
             item.label(),
-            quantity + &share.unwrap_or_default(),
-            price,
+            measure.map(Measure::quantity_text).unwrap_or_default(),
+            measure.map(Measure::price_text).unwrap_or_default(),
             shown::yuan(item.amount),
         ]);
     }

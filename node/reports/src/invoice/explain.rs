@@ -7,7 +7,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Money;
 use wattle_words::{moment, shown};
 
-use super::meters::days;
+use super::measure::Measure;
 use super::{Bill, Item};
 use crate::usage::{Charge, Period, Usage};
 
@@ -96,6 +96,11 @@ impl Item {
         }
     }
 
+    fn formula(&self) -> String {
+        let whole = || format!("1 × {}", shown::money(self.amount));
+        self.measure.map_or_else(whole, Measure::formula)
+    }
+
     fn charge(&self, (energy, amount): (i128, i128)) -> Charge {
         Charge {
             kind: self.kind,
@@ -131,7 +136,7 @@ impl Item {
                 tr!("Your highest average power in any 15-minute interval of the month.")
             }
             Kind::Capacity => tr!(
-                "Your share of the park's capacity charge, by contracted power. Demand above \
+                "Your share of the park's capacity or demand charge, by your kVA. Demand above \
                  105% of the contract increases the share."
             ),
             Kind::Steps => tr!("Surcharges on grid energy above the monthly tier thresholds."),
@@ -195,7 +200,7 @@ impl Bill {
         items.sort_by_key(|item| item.kind.section());
         let line = |item| Line {
             item,
-            formula: self.formula(item),
+            formula: item.formula(),
             basis: self.basis(item),
         };
         items.into_iter().map(line).collect()
@@ -210,7 +215,7 @@ impl Bill {
             .sum()
     }
 
-    fn basis(&self, item: &Item) -> Basis {
+    pub(super) fn basis(&self, item: &Item) -> Basis {
         use LineKind as Kind;
         let details = self.invoice.billing.iter();
         match item.kind {
@@ -252,54 +257,6 @@ impl Bill {
         }
     }
 
-    fn formula(&self, item: &Item) -> String {
-        let point = self
-            .invoice
-            .points
-            .iter()
-            .find(|it| Some(it.point) == item.point);
-        let mut shares = self.invoice.billing.iter().flat_map(|it| &it.occupancy);
-        let share = shares.find(|it| Some(it.point) == item.point && it.occupied < it.intervals);
-        let prorated = |formula: String| match share {
-            Some(it) => tr!(
-                "{0} × {1}/{2} days",
-                formula,
-                days(it.occupied),
-                days(it.intervals)
-            ),
-            None => formula,
-        };
-        let per_kw = |watts, price: Option<String>| {
-            let price = price.unwrap_or_else(|| rate(item.amount, watts));
-            tr!("{0} kW × {1} CNY/kW", shown::kwh(watts), price)
-        };
-        let contracted = || Some(i128::from(*self.formulas.contracted_w.get(&item.point?)?));
-        let formula = match (item.kind, self.basis(item)) {
-            (LineKind::Demand, _) => item
-                .demand_w
-                .map(|it| prorated(per_kw(it, item.price.map(shown::price)))),
-            (LineKind::Capacity, _) => contracted().map(|watts| per_kw(watts, None)),
-            (LineKind::Overrun, _) => point.zip(contracted()).map(|(point, contracted)| {
-                per_kw(4 * i128::from(point.need.0) - contracted * 105 / 100, None)
-            }),
-            (LineKind::PowerFactor, _) => point
-                .and_then(|it| it.grid)
-                .map(|it| item.charge((it.energy.0.into(), item.amount)).formula()),
-            (LineKind::Fee, _) => {
-                let fee = point.and_then(|it| self.formulas.fees.get(&it.point));
-                fee.map(|fee| prorated(tr!("1 month × {}", shown::amount(*fee))))
-            }
-            (LineKind::Losses | LineKind::CapRefund, Basis::Lines(kinds)) => {
-                percentage(item.amount, self.sum_of(kinds))
-            }
-            _ => (item.energy != 0).then(|| match item.price {
-                Some(price) => per_kwh(item.energy, &shown::price(price)),
-                None => item.charge((item.energy, item.posted)).formula(),
-            }),
-        };
-        formula.unwrap_or_else(|| format!("1 × {}", shown::money(item.amount)))
-    }
-
     /// What each part of a month or day contributes to a line.
     pub fn breakdown(&self, item: &Item, usage: &Usage) -> Breakdown {
         let belongs = |charge: &&Charge| {
@@ -333,39 +290,5 @@ impl Breakdown {
     /// The part of a line that a month's intervals do not explain, beyond rounding.
     pub fn remainder(&self, item: &Item) -> Option<i128> {
         Some(item.amount - self.total.amount).filter(|it| it.abs() > Money::FEN.0.into())
-    }
-}
-
-/// An amount as a percentage of a base. It is marked unless it reproduces the amount.
-fn percentage(amount: i128, base: i128) -> Option<String> {
-    let basis_points = (base > 0).then(|| (amount * 10_000 + base / 2).div_euclid(base))?;
-    let is_exact = (base * basis_points / 10_000 - amount).abs() <= Money::FEN.0.into();
-    let mark = if is_exact { "" } else { "≈" };
-    Some(format!(
-        "{} × {mark}{}",
-        shown::money(base),
-        shown::percent(basis_points)
-    ))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_rounded_prices_and_percentages_are_marked_as_approximate() {
-        const YUAN: i128 = 1_000_000_000;
-        assert_eq!(rate(6 * YUAN, 10_000), "0.6000");
-        assert_eq!(rate(-675_685 * 7, -7), "0.675685");
-        assert_eq!(rate(2 * YUAN, 3_000), "≈0.6667");
-        assert_eq!(
-            percentage(9 * YUAN, 300 * YUAN).unwrap(),
-            "300.00 CNY × 3.00 %"
-        );
-        assert_eq!(
-            percentage(-200 * YUAN, 3_000 * YUAN).unwrap(),
-            "3,000.00 CNY × ≈-6.67 %"
-        );
-        assert_eq!(percentage(YUAN, 0), None);
     }
 }

@@ -28,6 +28,9 @@ pub(super) struct FormulaInputs {
     pub(super) awaits_share: bool,
     /// Whether the draft's prices will be replaced by those of the utility's bill.
     awaits_prices: bool,
+    /// Whether the draft has built-in prices that are not those of its month.
+    pub(super) has_default_tariff: bool,
+    pub(super) has_default_feed_in: bool,
     pub(super) contracted_w: BTreeMap<PointId, u32>,
     pub(super) fees: BTreeMap<PointId, Money>,
     /// The first interval under the register rules.
@@ -97,6 +100,18 @@ impl Bill {
             all.push(tr!(
                 "The tariff's prices are provisional. The utility's bill sets them after the \
                  month's end."
+            ));
+        }
+        if self.formulas.has_default_tariff && !self.formulas.awaits_prices {
+            all.push(tr!(
+                "These prices are Wattle's defaults, which have expired or are only assumed. The \
+                 office has yet to enter those of this month."
+            ));
+        }
+        if self.formulas.has_default_feed_in {
+            all.push(tr!(
+                "The feed-in price is Wattle's default. The office has not stated what the utility \
+                 pays, which can be much less."
             ));
         }
         if self.formulas.awaits_share {

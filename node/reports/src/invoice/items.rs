@@ -14,6 +14,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::moment;
 
+use super::measure::Measure;
 use crate::account::fen;
 use crate::bands::{self, Bands};
 use crate::labels::line_name;
@@ -48,6 +49,9 @@ pub struct Item {
     pub is_sale: bool,
     /// The VAT rate.
     pub vat_basis_points: u32,
+    /// The quantity and the price that the bill prints.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) measure: Option<Measure>,
     /// Whether it is a share whose rate can still change.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_provisional: bool,
@@ -82,6 +86,7 @@ impl Item {
             amount,
             is_sale: kind.section() == Section::Sales,
             vat_basis_points,
+            measure: None,
             is_provisional: false,
             posted: amount,
             entry: 0,

@@ -261,7 +261,11 @@ impl Bill {
                     .any(|it| it.estimated_demand.contains(&point.point)),
             };
             let id = point.point.0;
-            if point.demand.0 != 0 && share.is_none_or(|it| it.entered_w.is_none()) {
+            // A charge by kVA depends on the peak only if that exceeds them.
+            let contracted = self.formulas.contracted_w.get(&point.point);
+            let exceeds = |watts: &u32| 400 * point.need.0 > 105 * i64::from(*watts);
+            let is_by_peak = self.capacity.is_none() || contracted.is_some_and(exceeds);
+            if point.demand.0 != 0 && is_by_peak && share.is_none_or(|it| it.entered_w.is_none()) {
                 let text = tr!("Maximum demand at point {0}: {1}", id, self.time(point.at));
                 remarks.push(if is_estimated {
                     tr!("{} (estimated)", text)

@@ -97,6 +97,7 @@ impl Bill {
 
         self.items.retain(|it| it.kind != LineKind::Losses);
         self.items.push(item);
+        self.measure_items();
         self.total += added;
         self.account
             .iter_mut()
