@@ -18,6 +18,7 @@ pub mod documents;
 pub mod factor;
 mod feed_in;
 pub(crate) mod history;
+pub mod hours;
 pub mod import;
 pub mod lease;
 pub mod meter_change;
@@ -70,6 +71,8 @@ pub struct Plan {
     pub uplift_limit_bp: Option<u32>,
     /// The inputs from which a correction's notes follow. They are reviewed, but never signed.
     pub(crate) corrected_inputs: Vec<Action>,
+    /// The actions that were added because they follow from the others.
+    pub(crate) derived: Vec<derive::Derived>,
     /// The collateral that orders would add.
     pub(crate) collateral: Option<Money>,
 }
@@ -314,6 +317,7 @@ impl Plan {
         self.obstacle = self.obstacle.take().or(other.obstacle);
         self.actions.extend(other.actions);
         self.answered.extend(other.answered);
+        self.derived.extend(other.derived);
         self.corrected_inputs.extend(other.corrected_inputs);
     }
 

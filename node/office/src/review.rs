@@ -21,7 +21,7 @@ use wattle_formats::edition::SOLAR_SHARING;
 use wattle_formats::event::Action;
 use wattle_market::interval::DeliveryInterval;
 
-use crate::plan::{Doubt, DoubtCode, Plan, Refusal};
+use crate::plan::{Doubt, DoubtCode, Plan, Refusal, derive};
 use crate::{Park, Records};
 use statement::Statement;
 
@@ -35,8 +35,8 @@ pub struct Reviewed {
     is_tried: bool,
 }
 
-/// Compares the values in a plan with the park's records, and tries it on a copy of the ledger if
-/// `records` has one.
+/// Completes a plan, compares its values with the park's records, and tries it on a copy of the
+/// ledger if `records` has one. The result has all the actions that its preview shows.
 ///
 /// # Errors
 /// If the plan would record a payment twice.
@@ -49,6 +49,9 @@ pub fn review(mut plan: Plan, park: Park<'_>, records: &dyn Records) -> Result<R
     } = examine(&mut plan, park, records)?;
 
     plan.notes.extend(changes_for_sellers(&plan, park));
+
+    derive::complete(&mut plan, park, records);
+    check_asset_numbers(&plan, park)?;
 
     let steps: Option<Vec<_>> = plan
         .actions
@@ -75,6 +78,15 @@ pub fn review(mut plan: Plan, park: Park<'_>, records: &dyn Records) -> Result<R
                 }
             };
         }
+    }
+
+    let derived = std::mem::take(&mut plan.derived)
+        .into_iter()
+        .map(|it| it.text);
+    if effect.is_drafted {
+        effect.derived.splice(..0, derived);
+    } else {
+        plan.notes.extend(derived);
     }
 
     Ok(Reviewed {
@@ -218,17 +230,16 @@ pub(crate) fn examine(
     park: Park<'_>,
     records: &dyn Records,
 ) -> Result<Examination, Refusal> {
-    let actions = || plan.corrected_inputs.iter().chain(&plan.actions);
-    if park.registry.hides_names() && actions().any(|it| matches!(it, Action::AmendMeter(_))) {
-        return Err(Refusal::new(
-            tr!("this would erase a meter's asset number, which the node did not show"),
-            tr!(
-                "run the command on the computer that has {}",
-                "registrar.pem"
-            ),
-        ));
-    }
+    check_asset_numbers(plan, park)?;
 
+    // Derived actions state no value of their own.
+    let is_stated = |action: &&Action| plan.derived.iter().all(|it| !it.actions.contains(action));
+    let actions = || {
+        plan.corrected_inputs
+            .iter()
+            .chain(&plan.actions)
+            .filter(is_stated)
+    };
     let statements: Vec<Statement> = actions().flat_map(statement::statements).collect();
     let reasons: Vec<String> = actions().filter_map(statement::reason).collect();
     let mut examiner = Examiner {
@@ -251,6 +262,21 @@ pub(crate) fn examine(
         examiner.show(tr!("Reason"), reason);
     }
     Ok(examiner.result)
+}
+
+/// An amendment repeats its meter's asset number.
+fn check_asset_numbers(plan: &Plan, park: Park<'_>) -> Result<(), Refusal> {
+    let mut actions = plan.corrected_inputs.iter().chain(&plan.actions);
+    if park.registry.hides_names() && actions.any(|it| matches!(it, Action::AmendMeter(_))) {
+        return Err(Refusal::new(
+            tr!("this would erase a meter's asset number, which the node did not show"),
+            tr!(
+                "run the command on the computer that has {}",
+                "registrar.pem"
+            ),
+        ));
+    }
+    Ok(())
 }
 
 /// The guards, which add what they find to a plan. Its statements are examined together, so that a

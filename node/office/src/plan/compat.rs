@@ -171,3 +171,16 @@ pub fn suggested_limit(
 ) -> Option<Price> {
     order::pool_limit(point, at, side, &PoolHistory::default(), park)
 }
+
+/// What is still to be signed, after a change to the registry `before`.
+#[deprecated(
+    since = "0.10.0",
+    note = "use `derive::due`; `review::review` completes a plan that replaces a tariff"
+)]
+pub fn missing(
+    park: Park<'_>,
+    records: &dyn crate::Records,
+    before: Option<&wattle_client::api::Registry>,
+) -> Vec<super::derive::Derived> {
+    super::derive::due_since(before, park, records)
+}

@@ -1,20 +1,23 @@
 //! The actions that follow from the park's inputs without any decision.
 //!
 //! A meter's hours follow its tariff, an average price follows the utility bill, and an upgraded
-//! park's reading rule follows its reading day. Nothing remembers that such work is due:
-//! [`missing`] finds it by comparing the ledger with itself, so it can be repeated at any time.
+//! park's reading rule follows its reading day. Nothing remembers that such work is due: [`due`]
+//! finds it by comparing the ledger with itself, so it can be repeated at any time. Only a replaced
+//! version of a tariff leaves no trace there, so its meters' amendments join the plan itself.
 
 mod bands;
+mod planned;
 
-#[cfg(feature = "correction")]
-pub(crate) use bands::hours;
-pub(crate) use bands::tariff_at;
+#[allow(deprecated)]
+pub use super::compat::missing;
+pub(crate) use bands::{left_behind, tariff_at};
+pub(crate) use planned::complete;
 
 use tr::tr;
 use wattle_client::api::{BillingStatus, MonthState, Registry};
 use wattle_formats::event::Action;
 use wattle_formats::record::Record;
-use wattle_market::interval::LocalMonth;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 
 use super::{DoubtCode, Plan, lease, reading_rule};
 use crate::{Park, Records, utility_bill};
@@ -31,23 +34,40 @@ pub struct Derived {
     pub actions: Vec<Action>,
 }
 
-/// What is still to be signed. `before` is the registry before the latest change, if the caller has
-/// just made one, because a tariff's replaced version leaves no trace in the ledger's state.
-pub fn missing(park: Park<'_>, records: &dyn Records, before: Option<&Registry>) -> Vec<Derived> {
-    let billing = park.registry.billing.as_ref();
-    let Some((billing, status)) = billing.and_then(|it| Some((it, records.billing()?))) else {
+/// What is still to be signed.
+pub fn due(park: Park<'_>, records: &dyn Records) -> Vec<Derived> {
+    due_since(None, park, records)
+}
+
+/// The same for a copy of the ledger on which some actions were performed since `before`.
+pub(crate) fn due_since(
+    before: Option<&Registry>,
+    park: Park<'_>,
+    records: &dyn Records,
+) -> Vec<Derived> {
+    let Some((status, start)) = first_unlocked(park, records) else {
         return Vec::new();
     };
-    let unlocked = status
-        .months
-        .iter()
-        .find(|it| it.state != MonthState::Locked);
-    let start = unlocked.map_or(park.now.max(billing.from), |it| it.first);
+
     let mut all = bands::amendments(start, park, before);
     all.extend(reading_rule::derived(&status, park));
     all.extend(average_prices(&status, park));
     all.extend(seller(park, records));
     all
+}
+
+/// The open months, and the first interval whose inputs can still change.
+fn first_unlocked(
+    park: Park<'_>,
+    records: &dyn Records,
+) -> Option<(BillingStatus, DeliveryInterval)> {
+    let billing = park.registry.billing.as_ref()?;
+    let status = records.billing()?;
+
+    let mut months = status.months.iter();
+    let unlocked = months.find(|it| it.state != MonthState::Locked);
+    let start = unlocked.map_or(park.now.max(billing.from), |it| it.first);
+    Some((status, start))
 }
 
 /// The plan that signs some derived actions.

@@ -89,6 +89,34 @@ fn unregistered(prices: &CalendarTariff) -> RegisteredTariff {
     }
 }
 
+/// The version of a tariff that an action sets, without its current price.
+pub(crate) fn registered(action: &Action) -> Option<RegisteredTariff> {
+    match action {
+        Action::SetTariff {
+            tariff,
+            from,
+            prices,
+        } => Some(RegisteredTariff {
+            id: *tariff,
+            from: *from,
+            price: Price::ZERO,
+            lowest: None,
+            prices: Some(prices.clone()),
+            by_calendar: None,
+        }),
+        Action::SetCalendarTariff {
+            tariff,
+            from,
+            prices,
+        } => Some(RegisteredTariff {
+            id: *tariff,
+            from: *from,
+            ..unregistered(prices)
+        }),
+        _ => None,
+    }
+}
+
 /// Plans the record that names a new version's bands, unless the ranks of its prices do that.
 /// `named` has the bands that the user gave for each of its days.
 pub fn name_bands(
@@ -192,19 +220,8 @@ pub fn implausible(change: &PriceChange) -> Option<Doubt> {
 
 /// Finds swapped prices: the hours of the periods stay, but their order by price does not.
 fn reordered(action: &Action, park: Park<'_>) -> Option<Doubt> {
-    let (id, from, new) = match action {
-        Action::SetTariff {
-            tariff,
-            from,
-            prices,
-        } => (*tariff, *from, (Some(prices), None)),
-        Action::SetCalendarTariff {
-            tariff,
-            from,
-            prices,
-        } => (*tariff, *from, (None, Some(prices))),
-        _ => return None,
-    };
+    let new = registered(action)?;
+    let RegisteredTariff { id, from, .. } = new;
 
     let earlier = park
         .registry
@@ -213,16 +230,16 @@ fn reordered(action: &Action, park: Park<'_>) -> Option<Doubt> {
         .filter(|it| it.id == id && it.from <= from);
     let old = earlier.max_by_key(|it| it.from)?;
 
-    let price =
-        |(plain, by_day): (Option<&Tariff>, Option<&CalendarTariff>), at| -> Option<Price> {
-            let kind = park.registry.kind_of_day(at, park.offset());
-            let by_day = by_day.map(|it| it.price(at, park.offset(), kind));
-            by_day.or_else(|| Some(plain?.price(at, park.offset())))
-        };
+    let price = |version: &RegisteredTariff, at| -> Option<Price> {
+        let kind = park.registry.kind_of_day(at, park.offset());
+        let by_day = version.by_calendar.as_ref();
+        let by_day = by_day.map(|it| it.price(at, park.offset(), kind));
+        by_day.or_else(|| Some(version.prices.as_ref()?.price(at, park.offset())))
+    };
     let mut pairs = BTreeMap::new();
     for at in (0..DeliveryInterval::PER_WEEK).map(|later| from.plus(later)) {
-        let old = price((old.prices.as_ref(), old.by_calendar.as_ref()), at)?;
-        let new = price(new, at)?;
+        let old = price(old, at)?;
+        let new = price(&new, at)?;
         if pairs.insert(old, new).is_some_and(|other| other != new) {
             return None;
         }

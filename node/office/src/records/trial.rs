@@ -74,7 +74,7 @@ pub fn trial_with(
             let registry = &registry_after(rehearsal.ledger(), &actions, park.registry);
             let after = Park { registry, ..park };
             let records = LedgerRecords::new(rehearsal.ledger(), after);
-            derived = derive::missing(after, &records, Some(park.registry));
+            derived = derive::due(after, &records);
         }
         derived.retain(|it| {
             actions.extend(it.actions.iter().cloned());

@@ -447,7 +447,7 @@ impl WorkingCopy {
 
     /// Performs what follows from the month's corrected inputs, such as its average prices.
     pub(super) fn derive(&mut self, before: &Registry) -> Result<(), Refusal> {
-        let derived = derive::missing(self.park(), &self.records(), Some(before));
+        let derived = derive::due_since(Some(before), self.park(), &self.records());
         let own = Vec::from_iter(
             derived
                 .into_iter()

@@ -7,21 +7,22 @@ use wattle_client::api::{InstalledMeter, RegisteredTariff, Registry};
 use wattle_formats::event::Action;
 use wattle_formats::metering::{Amendment, BandWindow, FLAT_BAND};
 use wattle_formats::record::{DerivedEntry, Record};
-use wattle_formats::registration::TariffId;
+use wattle_formats::registration::{MeterId, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_reports::bands::Bands;
 
 use super::Derived;
+use crate::plan::prices::registered;
 use crate::{Park, directory};
 
 /// The ledger takes no amendment further ahead than 62 days.
 const HORIZON: u64 = 61 * DeliveryInterval::PER_DAY;
 
 /// The band of every interval of every kind of day in every month.
-pub(crate) type Hours = Vec<u8>;
+type Hours = Vec<u8>;
 
 /// The hours of some windows, in a form that does not depend on how they are written.
-pub(crate) fn hours(windows: &[BandWindow]) -> Hours {
+fn hours(windows: &[BandWindow]) -> Hours {
     let mut all = vec![FLAT_BAND; 12 * 4 * 96];
     for window in windows.iter().rev() {
         for (index, day) in all.chunks_mut(96).enumerate() {
@@ -95,15 +96,61 @@ impl Programs {
     }
 }
 
+/// The meters that have time-of-use registers.
+pub(super) fn with_windows(registry: &Registry) -> impl Iterator<Item = &InstalledMeter> {
+    let meters = registry.billing.iter().flat_map(|it| &it.meters);
+    meters.filter(|meter| meter.setups.iter().any(|(_, it)| !it.windows.is_empty()))
+}
+
+/// The meters that should have their tariff's hours at the end of a month but have others, each
+/// with the right ones. Hours that no tariff ever had are the meter's own, unless the month is
+/// billed at the prices of the utility's bands.
+pub(crate) fn left_behind(
+    last: DeliveryInterval,
+    park: Park<'_>,
+) -> BTreeMap<MeterId, Vec<BandWindow>> {
+    let registry = park.registry;
+    if with_windows(registry).next().is_none() {
+        return BTreeMap::new();
+    }
+
+    let month = LocalMonth::of(last, park.offset());
+    let of_month = |all: &Hours| all[month.0 as usize % 12 * 4 * 96..][..4 * 96].to_vec();
+    let mut lines = registry.utility_lines().iter();
+    let is_billed_by_band = lines.any(|it| it.month == month && it.surcharge.is_some());
+    let programs = Programs::of(registry);
+    let former = replaced_programs(park);
+
+    let right_windows = |meter: &InstalledMeter| {
+        let windows = meter.setup(last).windows;
+        let own = hours(&windows);
+        let (right, right_hours) = programs.of_meter(meter, last, registry)?;
+        let follows = is_billed_by_band || programs.contains(&own) || former.contains(&own);
+        (!windows.is_empty() && follows && of_month(&own) != of_month(right_hours))
+            .then(|| (meter.meter, right.clone()))
+    };
+    with_windows(registry).filter_map(right_windows).collect()
+}
+
+/// The hours that the records and the genesis still show of the tariffs' replaced versions.
+fn replaced_programs(park: Park<'_>) -> BTreeSet<Hours> {
+    let first = park.genesis.body().first_interval;
+    let founding = wattle_defaults::start::actions(park.genesis, first);
+    let founding = founding.iter().filter_map(registered);
+    let founding = founding.filter_map(|version| wattle_reports::bands::windows(&version));
+
+    let named = park.registry.band_names().iter();
+    let named = named.map(|names| names.windows.clone());
+    founding.chain(named).map(|it| hours(&it)).collect()
+}
+
 /// The amendments from `start` on, by month.
 pub(super) fn amendments(
     start: DeliveryInterval,
     park: Park<'_>,
     before: Option<&Registry>,
 ) -> Vec<Derived> {
-    let has_windows = |it: &&InstalledMeter| it.setups.iter().any(|(_, it)| !it.windows.is_empty());
-    let meters = park.registry.billing.iter().flat_map(|it| &it.meters);
-    let meters: Vec<_> = meters.filter(has_windows).collect();
+    let meters = Vec::from_iter(with_windows(park.registry));
     if meters.is_empty() {
         return Vec::new();
     }

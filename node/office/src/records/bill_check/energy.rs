@@ -13,7 +13,7 @@ use wattle_reports::bands::Bands;
 use wattle_state::State;
 use wattle_state::billing::MonthDraft;
 
-use crate::plan::derive::{hours, tariff_at};
+use crate::plan::derive::{left_behind, tariff_at};
 use crate::plan::lease::formula_price;
 use crate::{Park, Period};
 
@@ -88,6 +88,8 @@ pub(super) struct Pricer<'a> {
     park: Park<'a>,
     draft: &'a MonthDraft,
     rates: BTreeMap<TariffId, Option<Vec<Rate>>>,
+    /// The meters whose hours should be their tariff's, but are not.
+    left_behind: BTreeSet<MeterId>,
     /// The distinct feed-in and export prices of the month, once a seller has needed them.
     terms: Option<Vec<ParkTerms>>,
     /// Whether costs are compared with a baseline, where a band without hours joins the nearest.
@@ -101,6 +103,7 @@ impl<'a> Pricer<'a> {
             park,
             draft,
             rates: BTreeMap::new(),
+            left_behind: left_behind(draft.last, park).into_keys().collect(),
             terms: None,
             is_baseline: false,
         }
@@ -308,31 +311,20 @@ impl<'a> Pricer<'a> {
         })
     }
 
-    /// The prices of each band. A meter that had its tariff's hours is priced by the tariff's own
-    /// bands, so that hours which were left behind by a new version fail the check.
+    /// The prices of each band. A meter whose hours were left behind is priced by its tariff's own
+    /// bands, so that its bill fails the check.
     fn band_prices(&self, meter: MeterId, rates: &[Rate]) -> [Vec<Price>; BANDS] {
         let registry = self.park.registry;
         let offset = self.park.offset();
-        let mut follows = BTreeMap::new();
-        let (mut counted, mut named): ([Vec<Price>; BANDS], [Vec<Price>; BANDS]) =
-            Default::default();
-        let point = self.state.registry.meters().get(&meter);
-        let point = point.and_then(|it| self.state.registry.points().get(&it.point));
+        let has_own_hours = !self.left_behind.contains(&meter);
+        let mut counted: [Vec<Price>; BANDS] = Default::default();
+        let mut named: [Vec<Price>; BANDS] = Default::default();
 
         for rate in rates {
-            let setups = self
-                .state
-                .billing
-                .setups(meter)
-                .take_while(|it| it.0 <= rate.at);
-            let own = setups.last().and_then(|(from, setup)| {
-                let follows = *follows.entry(from).or_insert_with(|| {
-                    let tariff = point.and_then(|it| tariff_at(it.tariff, from, registry));
-                    let windows = tariff.and_then(|it| Bands::of(it, registry).windows());
-                    windows.is_some_and(|it| hours(&it) == hours(&setup.windows))
-                });
+            let setup = self.state.billing.setup(meter, rate.at);
+            let own = setup.filter(|_| has_own_hours).map(|setup| {
                 let day = registry.kind_of_day(rate.at, offset);
-                (!follows).then(|| setup.band(LocalQuarter::of(rate.at, offset), day))
+                setup.band(LocalQuarter::of(rate.at, offset), day)
             });
             for (all, band) in [(&mut counted, own.or(rate.band)), (&mut named, rate.band)] {
                 if let Some(prices) = band.and_then(|it| all.get_mut(usize::from(it))) {
