@@ -8,6 +8,7 @@ use wattle_words::shown;
 
 use super::{Conversion, ConvertedRow, RowStatus, registers};
 use crate::Records;
+use crate::plan::reading_rule::wrong_day_text;
 use crate::plan::tenants::line_numbers;
 use crate::plan::{Doubt, DoubtCode};
 
@@ -143,9 +144,7 @@ fn notes(conversion: &Conversion<'_>) -> Vec<String> {
             "The park's reading day becomes day {} of each month.",
             day
         )),
-        (_, Some(_)) => Some(tr!(
-            "These readings are far from the park's reading day, so part of the month is estimated."
-        )),
+        (_, Some(day)) => Some(wrong_day_text(day)),
         _ => None,
     });
     all

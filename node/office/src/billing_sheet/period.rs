@@ -12,11 +12,8 @@ use wattle_words::moment;
 use super::matching::Directory;
 use super::values::RowValues;
 use crate::plan::Refusal;
-use crate::plan::reading_rule::has_periodic_meters;
+use crate::plan::reading_rule::{READING_DAY_MAX, day_of_month, has_periodic_meters, needed_day};
 use crate::{Park, Records};
-
-/// The latest day that every month has.
-const READING_DAY_MAX: u8 = 28;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct SheetPeriod {
@@ -26,7 +23,7 @@ pub(super) struct SheetPeriod {
     pub(super) last: DeliveryInterval,
     /// The interval at whose start the meters were read.
     pub(super) read_at: DeliveryInterval,
-    /// The reading day that the park needs, if its own is too far from that time.
+    /// The reading day that the park needs, if that time does not fit its own.
     pub(super) other_day: Option<u8>,
     /// Whether the sheet is that of the month before the park's first, which it only opens.
     pub(super) is_opening: bool,
@@ -83,6 +80,9 @@ impl SheetPeriod {
             .or_else(|| months.into_iter().min_by_key(distance))
             .unwrap_or(around);
 
+        let is_missed = closed.is_none();
+        let other_day = needed_day(read_at, rule(month, park), park).or(is_missed.then_some(day));
+
         let is_opening = range(month, park).1.next() == billed_from;
         let (month, read_at) = match is_opening {
             true => (LocalMonth(month.0 + 1), billed_from),
@@ -106,7 +106,7 @@ impl SheetPeriod {
             first: first.max(billed_from),
             last,
             read_at,
-            other_day: closed.is_none().then_some(day),
+            other_day,
             is_opening,
         })
     }
@@ -163,11 +163,6 @@ fn rule(month: LocalMonth, park: Park<'_>) -> ReadingRule {
 
 fn closing(month: LocalMonth, park: Park<'_>) -> DeliveryInterval {
     rule(month, park).closing_day(range(month, park).1, park.offset())
-}
-
-fn day_of_month(at: DeliveryInterval, park: Park<'_>) -> u8 {
-    let (first, _) = range(LocalMonth::of(at, park.offset()), park);
-    u8::try_from((at.0 - first.0) / DeliveryInterval::PER_DAY + 1).unwrap_or(1)
 }
 
 /// The time at which most of the sheet's registers are already recorded.

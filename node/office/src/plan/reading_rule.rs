@@ -8,7 +8,7 @@ use wattle_formats::edition::READING_PERIODS;
 use wattle_formats::event::Action;
 use wattle_formats::record::{HandReadPool, ReadingRule};
 use wattle_formats::registration::{MeterId, MeterKind, Role};
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
 use wattle_words::shown;
 
 use super::derive::Derived;
@@ -20,6 +20,12 @@ const DAY: u64 = DeliveryInterval::PER_DAY;
 
 /// A reading this many days from the reading day before a meter's start is its opening register.
 const OPENING_DAYS_MAX: u64 = 3;
+
+/// The latest day that every month has.
+pub(crate) const READING_DAY_MAX: u8 = 28;
+
+/// Readings up to this day of a month are those of its turn, like those after [`READING_DAY_MAX`].
+const TURN_LAST_DAY: u8 = 3;
 
 /// What the office asks for. Whatever it leaves open stays as it is.
 #[derive(Debug, Clone, Copy, Default)]
@@ -163,6 +169,34 @@ pub(super) fn derived(status: &BillingStatus, park: Park<'_>) -> Option<Derived>
         text: describe(first),
         actions: rules.iter().map(ReadingRule::action).collect(),
     })
+}
+
+/// The reading day that a round needs, if the park has none and the round is not at a month's turn.
+pub(crate) fn needed_day(
+    read_at: DeliveryInterval,
+    rule: ReadingRule,
+    park: Park<'_>,
+) -> Option<u8> {
+    let day = day_of_month(read_at, park);
+    let is_last_day = day_of_month(read_at.plus(DAY), park) == 1;
+    let is_within = (TURN_LAST_DAY + 1..=READING_DAY_MAX).contains(&day) && !is_last_day;
+    (rule.day == 1 && is_within).then_some(day)
+}
+
+pub(crate) fn day_of_month(at: DeliveryInterval, park: Park<'_>) -> u8 {
+    let month = LocalMonth::of(at, park.offset());
+    let first = IntervalRange::of_month(month, park.offset()).first;
+    u8::try_from((at.0 - first.0) / DAY + 1).unwrap_or(1)
+}
+
+/// Says that a round does not fit the park's reading day, and how to change that day.
+pub(crate) fn wrong_day_text(day: u8) -> String {
+    tr!(
+        "These readings are of day {0}, which is not the park's reading day, so they are compared \
+         with other days. If the meters are always read then, run: {1}",
+        day,
+        format!("wattle registrar start --reading-day {day}")
+    )
 }
 
 pub(crate) fn has_periodic_meters(registry: &Registry) -> bool {
