@@ -161,6 +161,12 @@ pub trait Records {
         None
     }
 
+    /// The versions of the park's tariff that no utility bill has set, including replaced ones.
+    /// `None` if they are not available.
+    fn own_tariffs(&self) -> Option<Vec<wattle_client::api::RegisteredTariff>> {
+        None
+    }
+
     /// The open orders of the tenant who signs.
     fn open_orders(&self) -> Vec<OpenOrder> {
         Vec::new()

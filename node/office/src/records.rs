@@ -20,7 +20,7 @@ pub(crate) use trial::{books_of, registry_after};
 use std::sync::Mutex;
 
 use wattle_client::api::{BillingStatus, ClosedMonth, DraftMonth, Extent, MeterRegisters};
-use wattle_client::api::{ChangeReport, Declarations};
+use wattle_client::api::{ChangeReport, Declarations, RegisteredTariff};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::keys::PublicKey;
@@ -138,6 +138,10 @@ impl Records for LedgerRecords<'_> {
 
     fn declarations(&self, year: u16) -> Option<Declarations> {
         self.declarations?(year)
+    }
+
+    fn own_tariffs(&self) -> Option<Vec<RegisteredTariff>> {
+        self.archive?.own_tariffs()
     }
 
     fn unconfirmed_notes(&self) -> Vec<UnconfirmedDeposit> {

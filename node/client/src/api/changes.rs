@@ -18,6 +18,10 @@ pub struct ChangeReport {
     pub months: Vec<ComparedMonth>,
     /// A payee's changes that are on none of its bills, such as its name or a new device.
     pub other_changes: Vec<BrowserChange>,
+    /// The versions of the park's tariff that no utility bill has set, including replaced ones.
+    /// Only a request with `own_tariffs=true` gets them, and nothing else.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub own_tariffs: Option<Vec<super::RegisteredTariff>>,
 }
 
 /// Some bills of one month.

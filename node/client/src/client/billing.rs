@@ -61,6 +61,14 @@ impl Client {
         }
     }
 
+    /// The versions of the park's tariff that no utility bill has set. `None` on an older node.
+    pub fn own_tariffs(&self) -> Result<Option<Vec<crate::api::RegisteredTariff>>, ClientError> {
+        match self.get_if_supported::<ChangeReport>("/v1/changes?own_tariffs=true&", None) {
+            Err(ClientError::Problem(problem)) if problem.status == 400 => Ok(None),
+            report => Ok(report?.and_then(|it| it.own_tariffs)),
+        }
+    }
+
     /// Up to 1,000 entries from `from` on, described in a language such as `en`. A follower passes
     /// the `restores` of its previous page, and the node then waits a moment for a new entry.
     pub fn log_page(

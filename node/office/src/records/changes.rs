@@ -2,6 +2,7 @@
 
 mod compare;
 mod meters;
+mod own_tariffs;
 mod price_effect;
 mod terms;
 
@@ -39,6 +40,7 @@ pub struct ChangeLog {
     /// The entry of each participant's latest payout.
     payouts: BTreeMap<ParticipantId, u64>,
     closed: BilledMonths,
+    own_tariffs: own_tariffs::OwnTariffs,
     /// The latest event, which caused the facts that follow it.
     event: Option<Signing>,
 }
@@ -137,6 +139,8 @@ impl ChangeLog {
             }
             _ => {}
         }
+        let offset = ledger.state().registry.utc_offset_minutes();
+        self.own_tariffs.read(action, offset);
         self.read_metering(action, outcome, ledger);
         self.read_terms(action, ledger);
     }

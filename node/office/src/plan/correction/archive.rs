@@ -34,6 +34,11 @@ pub trait Archive {
     fn directory(&self) -> String {
         "corrections".to_owned()
     }
+
+    /// As [`crate::Records::own_tariffs`].
+    fn own_tariffs(&self) -> Option<Vec<wattle_client::api::RegisteredTariff>> {
+        None
+    }
 }
 
 /// Plans the notes for closed months and the actions for open ones. `None` if a lookup failed.
