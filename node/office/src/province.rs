@@ -21,6 +21,14 @@ pub fn recognize(row: &RegisteredTariff) -> Option<&'static PublishedTariff> {
     }
 }
 
+/// Whether a park outside Shanghai still has the table with which parks start.
+pub(crate) fn lacks_hours(registry: &Registry, at: DeliveryInterval) -> bool {
+    let default = park::tariff().province();
+    let table = tariff_at(TARIFF, at, registry).and_then(recognize);
+    table.is_some_and(|it| it.province() == default)
+        && Province::of_factor(&registry.factor).is_some_and(|it| it.name != default)
+}
+
 /// Says so if the park's tariff has the hours of another province than its emission factor. A
 /// province without built-in hours can share them with any but the one that new parks start with.
 pub(crate) fn foreign_hours(

@@ -2,21 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use tr::tr;
 use wattle_files::sheet::{RowKind, SheetRole};
 use wattle_formats::record::Request;
 use wattle_formats::registration::Point;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
+use wattle_reports::changes::sheet_reason;
 use wattle_words::shown;
 
 use super::period::SheetPeriod;
 use super::values::{Registers, RowPrice};
 use super::{Conversion, ConvertedRow, RowStatus, registers};
 use crate::entry::task::{closing_field, list_fields};
+use crate::plan::pass_on;
 use crate::plan::tenancy::held_since;
-use crate::plan::tenants::{self, COLUMNS, ReadMode, carried_w};
+use crate::plan::tenants::{self, COLUMNS, ReadMode, carried_w, rating_of_stated};
 use crate::values::BAND_NAMES;
 use crate::{Fields, Park, directory};
 
@@ -152,7 +153,7 @@ fn fields(conversion: &Conversion<'_>, rows: &[&ConvertedRow<'_>], mode: ReadMod
     let fields = list_fields(&lines, park)
         .with("from", &first)
         .with("since", &first);
-    fields.with("reason", tr!("the billing sheet for {}", period.month))
+    fields.with("reason", sheet_reason(period.month))
 }
 
 fn new_unit<'a>(row: &'a ConvertedRow<'_>) -> Unit<'a> {
@@ -225,6 +226,9 @@ fn point_cells(
             .all(|id| rows.iter().any(|it| it.meter == Some(*id)))
     {
         cells.extend(capacity.map(|it| ("connection", watts(it))));
+        if capacity.is_some() && pass_on::is_exempt(point, period.last, park) {
+            cells.insert("demand price", "none".to_owned());
+        }
         let cleared = conversion
             .sheet
             .has(SheetRole::Fee)
@@ -281,6 +285,10 @@ fn meter_cells(row: &ConvertedRow<'_>, mode: ReadMode, conversion: &Conversion<'
         ]);
     }
 
+    let is_lower = |watts: &u32| park.installed(meter).is_some_and(|it| *watts < it.rated_w);
+    let rated_w = stated_rating(row, conversion).filter(is_lower);
+    cells.extend(rated_w.map(|watts| ("rated", format!("{watts}W"))));
+
     let has_windows = park
         .installed(meter)
         .is_some_and(|it| !it.setup(period.last).windows.is_empty());
@@ -323,9 +331,11 @@ fn new_meter_cells(row: &ConvertedRow<'_>, mode: ReadMode, conversion: &Conversi
         .flatten()
         .or(values.capacity_w)
         .unwrap_or(0);
-    let rated_w = carried_w(registers::ratio(row, period, park))
+    let usual_w = carried_w(registers::ratio(row, period, park))
         .max(needed_w)
         .max(stated_w);
+    let rated_w = stated_rating(row, conversion).filter(|it| i128::from(*it) > mean_w);
+    let rated_w = rated_w.unwrap_or(usual_w);
 
     let mut cells = Cells::from([
         ("meter", kind.to_owned()),
@@ -350,6 +360,12 @@ fn new_meter_cells(row: &ConvertedRow<'_>, mode: ReadMode, conversion: &Conversi
     );
     cells.extend(parent(row, conversion).map(|it| ("parent", it)));
     cells
+}
+
+fn stated_rating(row: &ConvertedRow<'_>, conversion: &Conversion<'_>) -> Option<u32> {
+    let ratio = registers::ratio(row, &conversion.period, conversion.park);
+    let has_load = matches!(row.kind, RowKind::Tenant | RowKind::CommonArea);
+    rating_of_stated(row.values.capacity_w, ratio).filter(|_| has_load)
 }
 
 /// Time-of-use registers follow the tariff's hours.

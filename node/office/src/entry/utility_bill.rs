@@ -3,6 +3,8 @@
 mod choices;
 mod lines;
 
+use std::collections::BTreeMap;
+
 use tr::tr;
 use wattle_client::api::BillingStatus;
 use wattle_formats::bill::{LineKind, Note};
@@ -16,7 +18,7 @@ use super::task::command;
 use super::{CheckedForm, Form, Input, InputKind, frozen, input_text, kwh, rejected, text, yuan};
 use crate::checklist::Month;
 use crate::plan::utility_bill::{UtilityBillRequest, facts, item_labels, late_reason};
-use crate::plan::{pass_on, utility_lines};
+use crate::plan::{Refusal, pass_on, utility_lines};
 use crate::{Fields, Park, Records, utility_bill};
 pub(super) use choices::waiting_choices;
 
@@ -63,7 +65,11 @@ pub fn check(
 
     let [power_factor, overrun, exports] = items(month, status);
     if has_lines {
-        form.inputs.extend(lines::inputs(month.month, park));
+        form.inputs.extend(lines::inputs(
+            month.month,
+            utility_lines::latest(month.month, park),
+            park,
+        ));
     }
     form.inputs.extend([power_factor, overrun]);
     form.inputs
@@ -73,7 +79,7 @@ pub fn check(
     form.inputs.extend([exported(month), exports]);
     if has_lines {
         form.inputs.push(lines::no_export_input(month.month, park));
-        form.inputs.extend(choices::inputs(month, park));
+        form.inputs.extend(choices::offered(month, park));
     }
     form.inputs.extend(old.map(|_| Input::reason().optional()));
 
@@ -81,6 +87,58 @@ pub fn check(
         let request = request(form, fields, month, park)?;
         plan(request, form, status, park, records)
     })
+}
+
+/// Gives a command's request the lines and choices of the form, with some of its fields filled in.
+/// The others keep what the month has recorded, and the choices of the month before. The field
+/// `common` stands for all common areas.
+///
+/// # Errors
+/// If the form would not accept the values.
+pub fn fill(
+    request: &mut UtilityBillRequest,
+    given: &BTreeMap<String, String>,
+    park: Park<'_>,
+) -> Result<(), Refusal> {
+    let month = request.month;
+    let recorded = utility_lines::recorded(month, park);
+    let filled = |mut inputs: Vec<Input>| {
+        let mut is_given = false;
+        for input in &mut inputs {
+            let name = input.name.trim_end_matches(|it: char| it.is_ascii_digit());
+            if let Some(value) = given.get(name) {
+                input.value.clone_from(value);
+                is_given = true;
+            }
+        }
+        is_given.then_some(Form {
+            inputs,
+            ..Form::default()
+        })
+    };
+
+    let mut inputs = lines::inputs(month, Some(&recorded), park);
+    inputs.extend([
+        lines::remainder_input(month, park),
+        lines::no_export_input(month, park),
+    ]);
+    if let Some(form) = filled(inputs) {
+        let mut lines = lines::of(&form, month, park)?;
+        lines.adjustments = recorded.adjustments;
+        lines.surcharge = recorded.surcharge;
+        lines.bills_remainder = recorded.bills_remainder;
+        request.lines = (lines != recorded).then_some(lines);
+    }
+    if let Some(form) = filled(choices::inputs(month, park)) {
+        let fields = Fields::default().with(choices::HAS_CHOICES, 1);
+        request.pass_on = choices::of(&form, &fields, month, park)?;
+    }
+    Ok(())
+}
+
+/// The fields of a band's energy and price.
+pub fn band_fields(band: usize) -> [String; 2] {
+    lines::field_names(band)
 }
 
 /// A month that takes no bill from a browser can still get the lines of the one that it has.
@@ -109,7 +167,11 @@ fn of_frozen_month(
         "This month is approved, so these lines change no bill. The regulator sees them as a \
          later change."
     ));
-    form.inputs.extend(lines::inputs(month.month, park));
+    form.inputs.extend(lines::inputs(
+        month.month,
+        utility_lines::latest(month.month, park),
+        park,
+    ));
     form.inputs.push(lines::remainder_input(month.month, park));
     form.inputs.push(lines::no_export_input(month.month, park));
     form.submit(fields, (park, records), |form, records| {

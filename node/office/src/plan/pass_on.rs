@@ -1,25 +1,27 @@
 //! What the office passes on to its tenants from a month's utility bill.
 
 mod capacity;
+mod costs;
 mod findings;
 mod prices;
 
 use tr::tr;
 use wattle_client::api::{BillingStatus, MonthState};
 use wattle_formats::event::Action;
-use wattle_formats::record::{SharingRule, UtilityLines};
+use wattle_formats::record::SharingRule;
 use wattle_formats::registration::Point;
 use wattle_market::grid_bill::GridTerms;
 use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price};
-use wattle_words::{moment, shown};
+use wattle_words::moment;
 
 use super::tenants::dated;
 use super::utility_bill::{self, UtilityBillRequest};
 use super::{Plan, Refusal, shared_energy, utility_lines};
 use crate::{Park, Records};
-pub(crate) use capacity::has_stated_ratings;
+pub(crate) use capacity::{has_stated_ratings, is_exempt, paying_for_assumed};
+use costs::{Bearer, ChosenBill, Cost};
 pub use findings::findings;
 pub use prices::{can_bill_at_prices, has_trades};
 
@@ -31,7 +33,7 @@ pub struct PassOn {
     pub prices: Option<Option<Price>>,
     /// Whether those prices include what the bill's lines do not explain.
     pub remainder: Option<bool>,
-    /// Whether tenants share the capacity charge.
+    /// Whether tenants share the capacity or demand charge, by their kVA.
     pub capacity: Option<bool>,
     /// The landlord's points whose use tenants share.
     pub common_areas: Option<Vec<PointId>>,
@@ -56,6 +58,18 @@ impl PassOn {
             common_areas: Some(rule.map(|it| it.common_points.clone()).unwrap_or_default()),
             losses: Some(rule.is_some_and(|it| it.shares_losses)),
             power_factor: Some(grid_terms(first, park).is_some()),
+        }
+    }
+
+    /// These choices, with those of `current` wherever they leave one open.
+    fn or(&self, current: PassOn) -> PassOn {
+        PassOn {
+            prices: self.prices.or(current.prices),
+            remainder: self.remainder.or(current.remainder),
+            capacity: self.capacity.or(current.capacity),
+            common_areas: self.common_areas.clone().or(current.common_areas),
+            losses: self.losses.or(current.losses),
+            power_factor: self.power_factor.or(current.power_factor),
         }
     }
 }
@@ -131,34 +145,61 @@ pub(crate) fn follow_up(
     lines.surcharge = recorded.surcharge;
     lines.bills_remainder = recorded.bills_remainder;
 
+    let choices = choices.or(PassOn::of(month, park));
     let mut chosen = lines.clone();
-    chosen.surcharge = choices.prices.unwrap_or(lines.surcharge);
-    chosen.bills_remainder =
-        chosen.surcharge.is_some() && choices.remainder.unwrap_or(lines.bills_remainder);
-    let mut repricing = Plan::default();
-    if is_open {
-        repricing = prices::plan(&chosen, purchases, park)?;
+    chosen.surcharge = choices.prices.flatten();
+    chosen.bills_remainder = chosen.surcharge.is_some() && choices.remainder == Some(true);
+    let bill = ChosenBill {
+        lines: &chosen,
+        purchases,
+        imported: request.bill.imported,
+        choices,
+    };
+    let mut plan = utility_lines::examine(&chosen, &request.bill, purchases, park)?;
+    if !is_open {
+        plan.actions = utility_lines::actions(&chosen, park);
+        return Ok(BillPlan {
+            routine: plan.actions.len(),
+            plan,
+            reprices_trades: false,
+        });
     }
+
+    let repricing = prices::plan(&bill, park, records)?;
     let reprices_trades = !repricing.actions.is_empty()
         && recorded.surcharge.is_none()
         && records.draft(month).is_none_or(|it| has_trades(&it));
 
     // The choice is recorded together with the prices, which may have to wait for the terminal.
-    let first_lines = if reprices_trades { &lines } else { &chosen };
-    let mut plan = utility_lines::plan(first_lines, &request.bill, purchases, park)?;
     let mut later = Plan::default();
     if reprices_trades {
+        plan.actions = utility_lines::actions(&lines, park);
         later.actions.push(chosen.action());
         later.append(repricing);
     } else {
+        plan.actions = utility_lines::actions(&chosen, park);
         plan.append(repricing);
     }
 
-    if is_open {
-        plan.append(sharing(month, choices, status, park)?);
-        later.append(capacity::plan(&chosen, choices.capacity, park, records)?);
-        later.append(power_factor(month, choices.power_factor, park)?);
-        plan.notes.extend(unshared_losses(&chosen, choices, park));
+    let choices = &bill.choices;
+    plan.append(sharing(month, choices, status, park)?);
+    later.append(capacity::plan(
+        &chosen,
+        choices.capacity == Some(true),
+        park,
+        records,
+    )?);
+    later.append(power_factor(
+        month,
+        choices.power_factor == Some(true),
+        park,
+    )?);
+    show_bearers(&bill, &mut later, park);
+    if chosen
+        .surcharge
+        .is_some_and(|it| it.0 > 0 && Some(it) != recorded.surcharge)
+    {
+        later.notes.push(legal_notice());
     }
 
     let routine = plan.actions.len();
@@ -183,15 +224,13 @@ fn sharing(
     status: &BillingStatus,
     park: Park<'_>,
 ) -> Result<Plan, Refusal> {
-    let current = PassOn::of(month, park);
-    let rule = |points: Option<&Vec<PointId>>, losses: Option<bool>| {
-        let points = points.or(current.common_areas.as_ref()).cloned();
-        let losses = losses.or(current.losses);
-        SharingRule::new(month, points.unwrap_or_default(), losses == Some(true))
+    let rule = |choices: &PassOn| {
+        let points = choices.common_areas.clone().unwrap_or_default();
+        SharingRule::new(month, points, choices.losses == Some(true))
     };
 
-    let chosen = rule(choices.common_areas.as_ref(), choices.losses);
-    if chosen == rule(None, None) {
+    let chosen = rule(choices);
+    if chosen == rule(&PassOn::of(month, park)) {
         return Ok(Plan::default());
     }
     let mut plan = shared_energy::set_rule(&chosen, status, park)?;
@@ -204,23 +243,49 @@ fn sharing(
     Ok(plan)
 }
 
-fn unshared_losses(lines: &UtilityLines, choices: &PassOn, park: Park<'_>) -> Option<String> {
-    let is_shared = choices.losses.or(PassOn::of(lines.month, park).losses) == Some(true);
-    (lines.added_losses.0 > 0 && !is_shared).then(|| {
-        tr!(
-            "The landlord bears the transformer losses of {}, because losses are not passed on.",
-            shown::energy(lines.added_losses)
-        )
-    })
+/// Adds a row for each bearer. A bill of which only the totals are known has no costs to list.
+fn show_bearers(bill: &ChosenBill<'_>, plan: &mut Plan, park: Park<'_>) {
+    let lines = bill.lines;
+    if lines.energies.is_none() && lines.basic.is_none() && lines.added_losses.0 == 0 {
+        return;
+    }
+
+    let costs = bill.costs(park);
+    for bearer in Bearer::ALL {
+        let own = costs.iter().filter(|(_, own)| *own == bearer);
+        let texts = Vec::from_iter(own.map(|(cost, _)| cost.text()));
+        if !texts.is_empty() {
+            plan.show(bearer.label(), texts.join(&tr!(", ")));
+        }
+    }
+
+    let rule = park
+        .registry
+        .reading_rule(billed_period(lines.month, park).last);
+    let is_shared = costs.contains(&(Cost::TransformerLosses(lines.added_losses), Bearer::Shares));
+    if is_shared && rule.is_some_and(|it| it.day != 1) {
+        plan.notes.push(tr!(
+            "Transformer losses are shared only as far as the bill exceeds the main meter, whose \
+             days are scaled to the month. The landlord bears the rest."
+        ));
+    }
+}
+
+/// What the office must know before it adds anything to the price of electricity.
+pub(crate) fn legal_notice() -> String {
+    tr!(
+        "A national notice (发改价格〔2022〕1116号) forbids adding common areas or services to the \
+         price of electricity. Check your province's rules, which may require a separate charge."
+    )
 }
 
 /// The ledger allocates the adjustment under any grid terms, even those without tiers or a cap.
-fn power_factor(month: LocalMonth, choice: Option<bool>, park: Park<'_>) -> Result<Plan, Refusal> {
+fn power_factor(month: LocalMonth, is_on: bool, park: Park<'_>) -> Result<Plan, Refusal> {
     let from = billed_period(month, park).first;
     let current = grid_terms(from, park);
-    let Some(is_on) = choice.filter(|it| *it != current.is_some()) else {
+    if is_on == current.is_some() {
         return Ok(Plan::default());
-    };
+    }
 
     let bare = GridTerms {
         steps: Vec::new(),
@@ -235,21 +300,18 @@ fn power_factor(month: LocalMonth, choice: Option<bool>, park: Park<'_>) -> Resu
 
     let terms = is_on.then_some(bare);
     let mut plan = Plan::of([backdated(Action::SetGridTerms { from, terms }, month, park)]);
-    plan.show(tr!("Power factor adjustment"), bearer(is_on));
+    let bearer = if is_on {
+        tr!("passed on to the tenants")
+    } else {
+        tr!("borne by the landlord")
+    };
+    plan.show(tr!("Power factor adjustment"), bearer);
     Ok(plan)
 }
 
 fn grid_terms(at: DeliveryInterval, park: Park<'_>) -> Option<&GridTerms> {
     let row = park.registry.grid.iter().rfind(|it| it.from <= at);
     row?.terms.as_ref()
-}
-
-fn bearer(is_passed_on: bool) -> String {
-    if is_passed_on {
-        tr!("passed on to the tenants")
-    } else {
-        tr!("borne by the landlord")
-    }
 }
 
 /// The part of a month that the billing rules cover.

@@ -127,9 +127,10 @@ pub fn set_rule(
 /// What the office should know before it shares energy in the month that ends with `last`.
 fn consequences(last: DeliveryInterval, park: Park<'_>) -> Vec<String> {
     let registry = park.registry;
-    let mut notes = vec![tr!(
-        "Some regions forbid sharing. The shares count toward the overcharge figure."
-    )];
+    let mut notes = vec![
+        super::pass_on::legal_notice(),
+        tr!("The shares count toward the overcharge figure."),
+    ];
     let grid = registry.grid.iter().rfind(|it| it.from <= last);
     if let Some(cap) = grid.and_then(|it| it.terms.as_ref()?.resale_cap_bp) {
         notes.push(tr!(

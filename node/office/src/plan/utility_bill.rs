@@ -306,7 +306,8 @@ pub(crate) fn compare(
     }
 
     plan.doubts = assessed.doubts;
-    let is_plausible = request.lines_or_recorded(park).explain(assessed.charges)
+    let lines = request.lines_or_recorded(park);
+    let is_plausible = lines.add_up_to(assessed.charges - lines.unlisted_losses(bill.imported))
         || is_steady(assessed.charges, bill.imported, previous.as_ref());
     if plan.doubts.is_empty() && !is_plausible {
         plan.doubts

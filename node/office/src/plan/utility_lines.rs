@@ -4,6 +4,7 @@ use tr::tr;
 use wattle_defaults::hours::SeasonHours;
 use wattle_defaults::park::TARIFF;
 use wattle_formats::billing::UtilityBill;
+use wattle_formats::event::Action;
 use wattle_formats::metering::{BandWindow, FLAT_BAND};
 use wattle_formats::record::{DemandLine, UtilityLines};
 use wattle_market::calendar::DayKind;
@@ -13,7 +14,7 @@ use wattle_words::{moment, shown};
 
 use super::derive::tariff_at;
 use super::{Doubt, DoubtCode, Plan, Refusal};
-use crate::Park;
+use crate::{Park, province};
 
 /// The highest plausible price, in micro-yuan per kW or kVA.
 const BASIC_PRICE_MAX: i64 = 150_000_000;
@@ -40,14 +41,16 @@ pub(crate) fn latest(month: LocalMonth, park: Park<'_>) -> Option<&UtilityLines>
 }
 
 /// The utility's probable hours: those of its last bill, unless the park's tariff had the same.
-/// The tariff also knows the next season.
+/// The tariff also knows the next season. `None` for a region that has only Shanghai's so far.
 pub fn proposed_hours(month: LocalMonth, park: Park<'_>) -> Option<SeasonHours> {
     let stated = latest(month, park).and_then(|lines| {
         let hours = workday(lines)?;
         let differs = tariff_hours(lines.month, park).as_ref() != Some(&hours);
         (differs || lines.month == month).then_some(hours)
     });
-    stated.or_else(|| tariff_hours(month, park))
+    let (_, last) = moment::of_month(month, park.offset())?;
+    let is_known = !province::lacks_hours(park.registry, last);
+    stated.or_else(|| tariff_hours(month, park).filter(|_| is_known))
 }
 
 /// States the hours of the bands. Those of the park's tariff keep its holidays.
@@ -60,20 +63,26 @@ pub fn set_hours(lines: &mut UtilityLines, hours: &SeasonHours, park: Park<'_>) 
     lines.windows = windows.unwrap_or_default();
 }
 
-/// The hours of a working day under some lines, if they have any bands.
-pub(super) fn workday(lines: &UtilityLines) -> Option<SeasonHours> {
-    let applies = |it: &&BandWindow| it.months >> (lines.month.0 % 12) & it.days as u16 & 1 == 1;
+/// The band of each interval of a day under some lines.
+pub(super) fn day(lines: &UtilityLines, month: LocalMonth, kind: DayKind) -> Vec<u8> {
+    let applies =
+        |it: &&BandWindow| it.months >> (month.0 % 12) & u16::from(it.days >> kind as u8) & 1 == 1;
     let band = |quarter: u8| {
         let mut windows = lines.windows.iter().filter(applies);
         let own = windows.find(|it| (it.from_quarter..it.until_quarter).contains(&quarter));
         own.map_or(FLAT_BAND, |it| it.band)
     };
+    (0..96).map(band).collect()
+}
+
+/// The hours of a working day under some lines, if they have any bands.
+fn workday(lines: &UtilityLines) -> Option<SeasonHours> {
     let has_bands = lines.energies.is_some() || lines.has_prices();
-    SeasonHours::of_day((0..96).map(band).collect()).filter(|_| has_bands)
+    SeasonHours::of_day(day(lines, lines.month, DayKind::Workday)).filter(|_| has_bands)
 }
 
 /// The hours of a working day under the park's tariff.
-pub(super) fn tariff_hours(month: LocalMonth, park: Park<'_>) -> Option<SeasonHours> {
+fn tariff_hours(month: LocalMonth, park: Park<'_>) -> Option<SeasonHours> {
     SeasonHours::of_day(tariff_bands(month, park)?.day(month, DayKind::Workday)?)
 }
 
@@ -83,21 +92,23 @@ fn tariff_bands(month: LocalMonth, park: Park<'_>) -> Option<Bands<'_>> {
     Some(Bands::of(tariff, park.registry))
 }
 
-/// Plans the lines of a bill whose charges for purchases are `purchases`, in nano-yuan.
-pub(super) fn plan(
+/// The preview and doubts of a bill whose charges for purchases are `purchases`, in nano-yuan.
+pub(super) fn examine(
     lines: &UtilityLines,
     bill: &UtilityBill,
     purchases: i128,
     park: Park<'_>,
 ) -> Result<Plan, Refusal> {
     check(lines, bill)?;
+    let purchases = purchases - lines.unlisted_losses(bill.imported);
     if let Some(remainder) = lines.remainder(purchases)
         && !lines.explain(purchases)
         && lines.remainder_reason.is_empty()
     {
         return Err(tr!(
-            "the lines leave {} of the bill unexplained, which is more than 1%. Correct them, or \
-             give a reason for the remainder (--remainder-reason)",
+            "the lines leave {} of the bill unexplained, which is more than 1%. If a band has \
+             several prices, enter their sum, such as 0.4517+0.1263. Otherwise bill the remainder, \
+             or give a reason for it (--remainder-reason)",
             shown::money(remainder)
         )
         .into());
@@ -109,13 +120,16 @@ pub(super) fn plan(
         plan.show(tr!("Unexplained remainder, CNY"), shown::yuan(remainder));
     }
     plan.doubts.extend(doubts(lines, bill, park));
-
-    if *lines != recorded(lines.month, park) {
-        plan.actions.push(lines.action());
-        plan.actions
-            .extend(lines.demand_line().as_ref().map(DemandLine::action));
-    }
     Ok(plan)
+}
+
+/// The actions that record some lines, unless the month has them.
+pub(super) fn actions(lines: &UtilityLines, park: Park<'_>) -> Vec<Action> {
+    if *lines == recorded(lines.month, park) {
+        return Vec::new();
+    }
+    let demand = lines.demand_line().as_ref().map(DemandLine::action);
+    [lines.action()].into_iter().chain(demand).collect()
 }
 
 /// Refuses lines that contradict themselves or the bill's totals.

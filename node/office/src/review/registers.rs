@@ -6,7 +6,7 @@ use tr::tr;
 use wattle_files::ratio_text;
 use wattle_formats::metering::{Amendment, BillingRead, MeterSetup};
 use wattle_formats::registration::{MeterId, Ratio};
-use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 use wattle_market::units::WattHours;
 use wattle_reports::bands;
 use wattle_words::shown;
@@ -459,7 +459,14 @@ impl Examiner<'_> {
         self.raise_about(meter, read.interval, Some(doubt));
     }
 
+    /// Nothing is lacking while the utility's bill has yet to state the hours.
     fn lacks_hours(&self, meter: MeterId, band: u8, (first, last): Period) -> bool {
+        let registry = self.park.registry;
+        let month = LocalMonth::of(last, self.park.offset());
+        if crate::province::lacks_hours(registry, last) || registry.awaits_utility_prices(month) {
+            return false;
+        }
+
         let setups = self.park.installed(meter).map(|it| &it.setups);
         let offset = self.park.offset();
         let counts = |at: DeliveryInterval| {

@@ -119,7 +119,10 @@ fn input(input: &Input) -> Markup {
     let mode = (input.kind == InputKind::Number).then_some("decimal");
     let is_half = !is_required && matches!(input.kind, InputKind::Number | InputKind::Signed);
     html! { @match &input.kind {
-        InputKind::Hidden if name.is_empty() => { h2 { (label) } }
+        InputKind::Hidden if name.is_empty() => {
+            h2 { (label) }
+            @if !input.hint.is_empty() { p { small { (input.hint) } } }
+        }
         InputKind::Hidden => { input type="hidden" name=(name) value=(value); }
         InputKind::Check => {
             label.check { input type="checkbox" name=(name) checked[!value.is_empty()];

@@ -17,7 +17,10 @@ use crate::plan::utility_bill::{self, UtilityBillRequest};
 use crate::{Fields, Park, Records, directory};
 
 /// Tells a submitted form whose boxes are all clear from one that never had them.
-const HAS_CHOICES: &str = "choices";
+pub(super) const HAS_CHOICES: &str = "choices";
+
+/// The number of inputs about the tenants' prices, with their heading.
+const PRICE_INPUTS: usize = 4;
 
 /// The fields of the form that waits.
 const WAITING_FIELDS: [&str; 5] = [
@@ -28,49 +31,62 @@ const WAITING_FIELDS: [&str; 5] = [
     "power_factor",
 ];
 
-/// The inputs with the choices that apply so far.
-pub(super) fn inputs(stage: Month<'_>, park: Park<'_>) -> Vec<Input> {
+/// The inputs that the month offers. A park that still has assumed prices is proposed the bill's.
+pub(super) fn offered(stage: Month<'_>, park: Park<'_>) -> Vec<Input> {
     let month = stage.month;
     if stage.unclosed.is_none() {
         return Vec::new();
     }
+
+    let mut all = inputs(month, park);
+    all.retain(|input| match &*input.name {
+        "pass_capacity" => !input.value.is_empty() || pass_on::has_stated_ratings(month, park),
+        _ => true,
+    });
+    if !pass_on::can_bill_at_prices(month, park) {
+        all.drain(1..=PRICE_INPUTS);
+    } else if has_assumed_prices(month, park) {
+        all.iter_mut()
+            .filter(|input| input.name == "bill_at")
+            .for_each(|input| "on".clone_into(&mut input.value));
+    }
+    all
+}
+
+/// The inputs of all choices, as they apply so far.
+pub(super) fn inputs(month: LocalMonth, park: Park<'_>) -> Vec<Input> {
     let current = PassOn::of(month, park);
+    let surcharge = current.prices.flatten();
+    let label = tr!("Bill at these prices. Leases with their own prices keep them");
+    let prices: [Input; PRICE_INPUTS] = [
+        Input::heading(tr!("Tenants' prices")),
+        Input::check("bill_at", label, surcharge.is_some()),
+        Input::new(
+            "surcharge",
+            InputKind::Number,
+            tr!("Plus a surcharge, CNY/kWh"),
+        )
+        .optional()
+        .value(
+            surcharge
+                .filter(|it| it.0 > 0)
+                .map(|it| input_text(it.0, 6)),
+        ),
+        Input::check(
+            "remainder",
+            tr!("Add the unexplained remainder to these prices"),
+            current.remainder == Some(true),
+        ),
+    ];
     let mut all = vec![Input::hidden(HAS_CHOICES, 1)];
+    all.extend(prices);
 
-    if pass_on::can_bill_at_prices(month, park) {
-        let surcharge = current.prices.flatten();
-        let is_proposed = surcharge.is_some() || has_assumed_prices(month, park);
-        let label = tr!("Bill at these prices. Leases with their own prices keep them");
-        all.extend([
-            Input::heading(tr!("Tenants' prices")),
-            Input::check("bill_at", label, is_proposed),
-            Input::new(
-                "surcharge",
-                InputKind::Number,
-                tr!("Plus a surcharge, CNY/kWh"),
-            )
-            .optional()
-            .value(
-                surcharge
-                    .filter(|it| it.0 > 0)
-                    .map(|it| input_text(it.0, 6)),
-            ),
-            Input::check(
-                "remainder",
-                tr!("Add the unexplained remainder to these prices"),
-                current.remainder == Some(true),
-            ),
-        ]);
-    }
-
-    all.push(Input::heading(tr!(
-        "Pass on to the tenants, where local rules allow it"
-    )));
-    let has_capacity = current.capacity == Some(true);
-    if has_capacity || pass_on::has_stated_ratings(month, park) {
-        let label = tr!("The capacity charge, by each tenant's kVA");
-        all.push(Input::check("pass_capacity", label, has_capacity));
-    }
+    let heading = Input::heading(tr!("Pass on to the tenants, where local rules allow it"));
+    let label = tr!("The capacity or demand charge, by each tenant's kVA");
+    all.extend([
+        heading.hint(Some(pass_on::legal_notice())),
+        Input::check("pass_capacity", label, current.capacity == Some(true)),
+    ]);
     for point in pass_on::common_areas(month, park) {
         let is_common = current
             .common_areas

@@ -2,7 +2,7 @@
 
 use tr::tr;
 use wattle_defaults::hours::SeasonHours;
-use wattle_formats::metering::BANDS;
+use wattle_formats::metering::{BANDS, FLAT_BAND};
 use wattle_formats::record::{BasicCharge, UtilityLines};
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::WattHours;
@@ -15,8 +15,8 @@ use crate::entry::{Form, Input, InputKind, input_text, kw, kwh, text};
 use crate::plan::utility_lines;
 use crate::values::BAND_NAMES;
 
-/// The inputs with the month's recorded lines, or with what the last bill suggests.
-pub(super) fn inputs(month: LocalMonth, park: Park<'_>) -> Vec<Input> {
+/// The inputs with the month's recorded lines, and with the basic charge of the lines `last`.
+pub(super) fn inputs(month: LocalMonth, last: Option<&UtilityLines>, park: Park<'_>) -> Vec<Input> {
     let lines = utility_lines::recorded(month, park);
     let number = |name: &str, label, value: Option<i64>, decimals| {
         let input = Input::new(name, InputKind::Number, label).optional();
@@ -25,25 +25,38 @@ pub(super) fn inputs(month: LocalMonth, park: Park<'_>) -> Vec<Input> {
 
     let is_chinese = current_language() == Language::Chinese;
     let name = |band: u8| BAND_NAMES[usize::from(band)][usize::from(is_chinese)].to_owned();
+    let proposed = utility_lines::proposed_hours(month, park);
+    let hint = match proposed {
+        Some(_) => tr!("Compare them with the bill. All other hours are flat."),
+        None => tr!(
+            "Your region's hours are not built in. Copy them from the bill, such as: peak \
+             8:00-11:00 17:00-22:00, valley 0:00-8:00"
+        ),
+    };
     let hours = Input::new("hours", InputKind::Text, tr!("The utility's hours"))
         .optional()
-        .value(utility_lines::proposed_hours(month, park).map(|it| it.text(name)))
-        .hint(Some(tr!(
-            "Compare them with the bill. All other hours are flat."
-        )));
+        .value(proposed.map(|it| it.text(name)))
+        .hint(Some(hint));
 
-    let mut all = vec![Input::heading(tr!("Time of use")), hours];
+    let heading = Input::heading(tr!("Time of use")).hint(Some(tr!(
+        "Fill in only the bands that this bill has. If it prints several prices for a band, enter \
+         their sum, such as 0.4517+0.1263."
+    )));
+    let mut all = vec![heading, hours];
     for band in 0..BANDS {
         let [energy_name, price_name] = field_names(band);
         let title = bands::name(band as u8);
         let energy = lines.energies.map(|it| it[band].0).filter(|it| *it > 0);
         let price = lines.prices[band].map(|it| it.0);
         all.push(number(&energy_name, tr!("{}, kWh", title), energy, 3));
-        all.push(number(&price_name, tr!("{}, CNY/kWh", title), price, 6));
+        // A phone's numeric keypad has no plus sign.
+        all.push(Input {
+            kind: InputKind::Signed,
+            ..number(&price_name, tr!("{}, CNY/kWh", title), price, 6)
+        });
     }
 
     // The capacity is the same on every bill, but the maximum demand is not.
-    let last = utility_lines::latest(month, park);
     let basic = last.and_then(|it| it.basic.filter(|own| own.is_capacity || it.month == month));
     let size = |is_capacity| {
         let own = basic.filter(|it| it.is_capacity == is_capacity);
@@ -100,8 +113,20 @@ pub(super) fn of(form: &Form, month: LocalMonth, park: Park<'_>) -> Result<Utili
     }
     if lines.energies.is_some() || lines.has_prices() {
         let typed: Option<SeasonHours> = form.optional("hours", str::parse)?;
-        if let Some(hours) = typed.or_else(|| utility_lines::proposed_hours(month, park)) {
-            utility_lines::set_hours(&mut lines, &hours, park);
+        let is_used = |band: usize| {
+            lines.prices[band].is_some() || lines.energies.is_some_and(|it| it[band].0 > 0)
+        };
+        let has_bands = (0..BANDS).any(|band| band != usize::from(FLAT_BAND) && is_used(band));
+
+        match typed.or_else(|| utility_lines::proposed_hours(month, park)) {
+            Some(hours) => utility_lines::set_hours(&mut lines, &hours, park),
+            None if has_bands => {
+                return Err(tr!(
+                    "Your region's hours are not built in. Enter them as the bill prints them \
+                     (--hours), such as: peak 8:00-11:00 17:00-22:00, valley 0:00-8:00"
+                ));
+            }
+            None => {}
         }
     }
 
@@ -129,6 +154,6 @@ pub(super) fn of(form: &Form, month: LocalMonth, park: Park<'_>) -> Result<Utili
 }
 
 /// The fields of a band's energy and price.
-fn field_names(band: usize) -> [String; 2] {
+pub(super) fn field_names(band: usize) -> [String; 2] {
     ["kwh", "price"].map(|it| format!("{}_{it}", BAND_NAMES[band][0]))
 }

@@ -1,16 +1,17 @@
-//! The utility's charge per kVA, divided among the points by their own capacity.
+//! The utility's charge for capacity or demand, divided among the points by their own kVA.
 
 use tr::tr;
 use wattle_client::api::DraftMonth;
 use wattle_formats::event::Action;
-use wattle_formats::record::UtilityLines;
+use wattle_formats::record::{BasicCharge, UtilityLines};
 use wattle_formats::registration::{Meter, MeterKind, Point, Ratio};
 use wattle_market::capacity::CapacityPrices;
 use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
 use wattle_market::units::Price;
 use wattle_words::shown;
 
-use super::{backdated, bearer, billed_period};
+use super::{backdated, billed_period};
+use crate::plan::lease::{LeaseChange, LeasePlanner};
 use crate::plan::tenancy::LATEST;
 use crate::plan::tenants::carried_w;
 use crate::plan::{Doubt, DoubtCode, Plan, Refusal, shared_energy};
@@ -19,40 +20,51 @@ use crate::{Park, Records, directory};
 /// The smallest contract that the ledger accepts, in watts.
 const NO_CAPACITY_W: u32 = 1;
 
+/// The points' capacities as means over a month, in volt-amperes.
+#[derive(Default)]
+struct Capacities {
+    /// What tenants pay for.
+    let_out: u64,
+    /// The landlord's own points, and the leases whose prices include the charge.
+    landlords: u64,
+    /// Ratings that nobody stated, and the token contracts of plants. The ledger counts them.
+    assumed: u64,
+}
+
 pub(super) fn prices_at(at: DeliveryInterval, park: Park<'_>) -> Option<CapacityPrices> {
     let rows = &park.registry.capacity.as_ref()?.prices;
     rows.iter().rfind(|it| it.from <= at)?.prices
 }
 
-/// Starts, updates or ends the allocation of the bill's capacity charge.
+/// Starts, updates or ends the allocation of the bill's basic charge.
 pub(super) fn plan(
     lines: &UtilityLines,
-    choice: Option<bool>,
+    is_chosen: bool,
     park: Park<'_>,
     records: &dyn Records,
 ) -> Result<Plan, Refusal> {
     let month = lines.month;
     let from = billed_period(month, park).first;
     let current = prices_at(from, park);
-    let charge = lines.basic.filter(|it| it.is_capacity);
-    let is_on = choice.unwrap_or(current.is_some());
 
     // A park that is also billed a grid fee per kVA has terms that the bill's line does not give.
     let has_own_terms = current.is_some_and(|it| it.grid_fee != Price::ZERO);
-    let prices = match charge {
-        _ if !is_on => None,
-        Some(charge) if !has_own_terms => Some(CapacityPrices {
-            connected_w: charge.watts,
-            capacity: charge.price.0,
-            grid_fee: Price::ZERO,
-            load_factor_bp: 0,
-        }),
-        _ if current.is_some() => return Ok(Plan::default()),
-        _ => {
+    let mut shares = Plan::default();
+    let prices = match lines.basic {
+        _ if !is_chosen => None,
+        _ if has_own_terms => return Ok(shares),
+        Some(charge) => Some(divide(charge, month, &mut shares, park, records)?),
+        None if current.is_none() => {
             return Err(Refusal::new(
-                tr!("there is no capacity charge to pass on"),
-                tr!("enter the bill's capacity in kVA, and its price"),
+                tr!("there is no capacity or demand charge to pass on"),
+                tr!("enter the bill's capacity or maximum demand, and its price"),
             ));
+        }
+        None => {
+            shares.notes.push(tr!(
+                "This bill states no capacity or demand charge, so the tenants pay the previous one."
+            ));
+            return Ok(shares);
         }
     };
 
@@ -60,73 +72,161 @@ pub(super) fn plan(
     if prices != current {
         plan.actions
             .push(backdated(Action::SetCapacity { from, prices }, month, park));
-        plan.show(tr!("Capacity charge"), bearer(is_on));
     }
-    let mut borne = charge.map_or(0, |it| it.amount());
-    if let Some(prices) = prices {
-        let tenants_w = add_contracts(month, &mut plan, park, records);
-        borne = (borne - i128::from(tenants_w) * i128::from(prices.capacity)).max(0);
-    }
-    plan.notes.extend((borne > 0).then(|| {
-        tr!(
-            "The landlord bears {} of the capacity charge.",
-            shown::money(borne)
-        )
-    }));
+    plan.append(shares);
     Ok(plan)
 }
 
-/// Gives a contract to each point whose rating says nothing about the capacity that it needs.
-/// Returns the capacity for which tenants pay, as a mean over the month.
-fn add_contracts(month: LocalMonth, plan: &mut Plan, park: Park<'_>, records: &dyn Records) -> u64 {
+/// A capacity charge keeps its price, so the landlord bears what is not let. A demand charge is
+/// divided among all that is.
+fn divide(
+    charge: BasicCharge,
+    month: LocalMonth,
+    plan: &mut Plan,
+    park: Park<'_>,
+    records: &dyn Records,
+) -> Result<CapacityPrices, Refusal> {
+    exempt_assumed(month, plan, park)?;
+    let capacities = add_contracts(month, plan, park, records);
+    let used = (capacities.let_out + capacities.landlords).max(1);
+    let (size, price) = if charge.is_capacity {
+        (u64::from(charge.watts), charge.price.0)
+    } else {
+        let price = charge.amount() / i128::from(used);
+        (used, i64::try_from(price).unwrap_or(i64::MAX))
+    };
+
+    let collected = i128::from(capacities.let_out * size / size.max(used)) * i128::from(price);
+    let borne = charge.amount() - collected;
+    if borne >= i128::from(price) * 1_000 {
+        plan.notes.push(tr!(
+            "The landlord bears {} of that charge, for the kVA that no tenant pays.",
+            shown::money(borne)
+        ));
+    }
+
+    // The assumed ratings must not dilute the others' shares.
+    let connected = size + (capacities.assumed * size).div_ceil(size.max(used));
+    Ok(CapacityPrices {
+        connected_w: u32::try_from(connected).unwrap_or(u32::MAX),
+        capacity: price,
+        grid_fee: Price::ZERO,
+        load_factor_bp: 0,
+    })
+}
+
+/// The tenants' points that would pay for a rating which nobody stated.
+pub(crate) fn paying_for_assumed(
+    month: LocalMonth,
+    park: Park<'_>,
+) -> Vec<(&Point, IntervalRange)> {
     let period = billed_period(month, park);
     let own = shared_energy::candidates(month, park);
-    let is_starting = !plan.actions.is_empty();
-    let mut assumed = Vec::new();
-    let mut tenants_w = 0;
+    let mut all = Vec::from_iter(occupied(period, park));
+    all.retain(|(point, _)| {
+        !own.contains(point)
+            && contract(point, period, park).is_none()
+            && !only_generates(point, park)
+            && !is_inclusive(point, period, park)
+            && is_assumed(point, park)
+    });
+    all
+}
+
+/// Asks for the missing kVA, and otherwise takes the charge out of those leases.
+fn exempt_assumed(month: LocalMonth, plan: &mut Plan, park: Park<'_>) -> Result<(), Refusal> {
+    let assumed = paying_for_assumed(month, park);
+    if assumed.is_empty() {
+        return Ok(());
+    }
+
+    let mut exemptions = Plan::default();
+    let change = LeaseChange {
+        demand_price: Some(0),
+        ..LeaseChange::default()
+    };
+    let mut leases = LeasePlanner::new(park)?;
+    for (point, occupied) in &assumed {
+        leases.add((point, occupied.first), Some(&change), &mut exemptions)?;
+    }
+    let actions = exemptions.actions.into_iter();
+    plan.actions
+        .extend(actions.map(|it| backdated(it, month, park)));
+
+    let names = assumed
+        .iter()
+        .map(|(it, _)| directory::point_label(it, park));
+    let text = tr!(
+        "The kVA of these points is missing: {}. State it in the billing sheet or the tenant list \
+         first. Otherwise their leases get a demand price of 0, and they pay no basic charge or \
+         power factor adjustment until a billing sheet states it.",
+        Vec::from_iter(names).join(&tr!(", "))
+    );
+    plan.doubts
+        .push(Doubt::blocking_doubt(DoubtCode::AssumedCapacity, text));
+    Ok(())
+}
+
+/// Gives a contract to each of the landlord's points and plants whose rating says nothing about the
+/// capacity that it needs.
+fn add_contracts(
+    month: LocalMonth,
+    plan: &mut Plan,
+    park: Park<'_>,
+    records: &dyn Records,
+) -> Capacities {
+    let period = billed_period(month, park);
+    let own = shared_energy::candidates(month, park);
+    let mut sums = Capacities::default();
 
     for (point, occupied) in occupied(period, park) {
-        let contracts = park.registry.capacity.iter().flat_map(|it| &it.contracts);
-        let contracts = Vec::from_iter(contracts.filter(|it| it.point == point.id));
+        let mut watts = contract(point, period, park);
         let is_landlords = own.contains(&point);
-        let watts = if !contracts.is_empty() {
-            None
-        } else if only_generates(point, park) {
-            Some(NO_CAPACITY_W)
-        } else if is_landlords && is_assumed(point, park) {
-            records.draft(month).map(|it| mean_load_w(point, &it))
-        } else {
-            None
-        };
-
-        if let Some(watts) = watts {
-            let contract = Action::SetContract {
-                point: point.id,
-                from: occupied.first,
-                watts,
-            };
-            plan.actions.push(backdated(contract, month, park));
-        } else if !is_landlords && park.registry.lease(point, period.last).demand_price != Some(0) {
-            let contract = contracts.iter().rfind(|it| it.from <= period.last);
-            let watts = contract.map_or(park.rating(point, month), |it| it.watts);
-            tenants_w += u64::from(watts) * occupied.length() as u64 / period.length() as u64;
-            if is_starting && contract.is_none() && is_assumed(point, park) {
-                assumed.push(directory::point_label(point, park));
+        let is_unknown = watts.is_none() && is_assumed(point, park);
+        if watts.is_none() {
+            if only_generates(point, park) {
+                watts = Some(NO_CAPACITY_W);
+            } else if is_landlords && is_unknown {
+                watts = records.draft(month).map(|it| mean_load_w(point, &it));
             }
+            plan.actions.extend(watts.map(|watts| {
+                let contract = Action::SetContract {
+                    point: point.id,
+                    from: occupied.first,
+                    watts,
+                };
+                backdated(contract, month, park)
+            }));
         }
-    }
 
-    // One rating can equal the assumed one by chance.
-    if assumed.len() > 1 {
-        let text = tr!(
-            "The capacity of these points may only be assumed from their meters: {}. State each \
-             tenant's kVA in the billing sheet or the tenant list.",
-            assumed.join(&tr!(", "))
-        );
-        plan.doubts
-            .push(Doubt::question(DoubtCode::AssumedCapacity, text));
+        let is_assumed = is_unknown && watts.is_none() && !is_landlords;
+        let sum = if is_assumed || watts == Some(NO_CAPACITY_W) {
+            &mut sums.assumed
+        } else if is_landlords || is_inclusive(point, period, park) {
+            &mut sums.landlords
+        } else {
+            &mut sums.let_out
+        };
+        let watts = watts.unwrap_or(park.registry.lease(point, period.last).connection_w);
+        *sum += u64::from(watts) * occupied.length() as u64 / period.length() as u64;
     }
-    tenants_w
+    sums
+}
+
+fn contract(point: &Point, period: IntervalRange, park: Park<'_>) -> Option<u32> {
+    let settings = park.registry.capacity.as_ref()?;
+    settings.contract(point.id, period.last)
+}
+
+fn is_inclusive(point: &Point, period: IntervalRange, park: Park<'_>) -> bool {
+    park.registry.lease(point, period.last).demand_price == Some(0)
+}
+
+/// Whether a point pays no share because its kVA is missing.
+pub(crate) fn is_exempt(point: &Point, at: DeliveryInterval, park: Park<'_>) -> bool {
+    park.registry.lease(point, at).demand_price == Some(0)
+        && prices_at(at, park).is_some()
+        && is_assumed(point, park)
 }
 
 /// Whether any tenant's capacity is known, so that a charge can be divided by it.
@@ -143,12 +243,19 @@ pub(super) fn only_generates(point: &Point, park: Park<'_>) -> bool {
         && meters.all(|it| matches!(it.kind, MeterKind::Generation | MeterKind::Export))
 }
 
-/// Whether a point's rating is the one that a list without ratings gives it.
+/// Whether a point's rating is the one that a list without ratings gives it. The meters of a point
+/// that states this very rating are rated lower (see [`crate::plan::tenants::rating_of_stated`]).
 fn is_assumed(point: &Point, park: Park<'_>) -> bool {
-    let ratio = |meter: &Meter| park.installed(meter.id).map(|it| it.ratio(meter.from));
-    let carried = meters(point, park).map(|it| carried_w(ratio(it).unwrap_or(Ratio::ONE)));
-    carried.map(u64::from).sum::<u64>()
-        == u64::from(park.registry.lease(point, LATEST).connection_w)
+    let mut sum = 0;
+    for meter in meters(point, park) {
+        let installed = park.installed(meter.id);
+        let carried = carried_w(installed.map_or(Ratio::ONE, |it| it.ratio(meter.from)));
+        if installed.map_or(meter.rated_w, |it| it.rated_w) < carried {
+            return false;
+        }
+        sum += u64::from(carried);
+    }
+    sum == u64::from(park.registry.lease(point, LATEST).connection_w)
 }
 
 fn meters<'a>(point: &Point, park: Park<'a>) -> impl Iterator<Item = &'a Meter> + use<'a> {

@@ -52,3 +52,10 @@ pub(crate) fn carried_w(ratio: Ratio) -> u32 {
     let primary = ratio.primary(WattHours(SECONDARY_W));
     u32::try_from(primary).unwrap_or(u32::MAX).max(DIRECT_W)
 }
+
+/// The rating of a meter whose stated connection equals the one that would be assumed. The ledger
+/// keeps only the number, so a watt less is what shows that somebody stated it.
+pub(crate) fn rating_of_stated(connection_w: Option<u32>, ratio: Ratio) -> Option<u32> {
+    let carried = carried_w(ratio);
+    (connection_w == Some(carried)).then_some(carried - 1)
+}

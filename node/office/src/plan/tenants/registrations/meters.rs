@@ -16,6 +16,7 @@ use wattle_reports::labels::{meter_name, point_name};
 use super::Plan;
 use crate::plan::tenancy::LATEST;
 use crate::plan::tenants::columns::{Key, Line, Windows};
+use crate::plan::tenants::rating_of_stated;
 use crate::plan::tenants::{next_id, read_mode};
 use crate::plan::{Doubt, DoubtCode, Refusal, adoption};
 
@@ -120,7 +121,8 @@ impl<'a> Plan<'a> {
             .as_ref()
             .filter(|_| line.meter.is_some_and(carries_generation))
             .map(|it| it.generation_w);
-        let rated = line.rated.or(connection_w.max(plant_w));
+        let stated = rating_of_stated(line.connection, line.ratio.unwrap_or(Ratio::ONE));
+        let rated = line.rated.or(stated.or(connection_w).max(plant_w));
 
         let is_empty = line.register.is_none_or(|it| it.0 == 0)
             && line.meter_key.is_none()
