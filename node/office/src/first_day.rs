@@ -1,15 +1,18 @@
 //! What a new park has entered before its first bills.
 
 use wattle_client::api::RegisteredTariff;
+use wattle_defaults::park::TERMS;
 use wattle_defaults::province::{self, Province};
 use wattle_defaults::published;
-use wattle_market::interval::LocalMonth;
+use wattle_formats::registration::{ParticipantId, Point};
+use wattle_market::interval::{IntervalRange, LocalMonth};
 use wattle_reports::account::Customer;
 
 use crate::Park;
 use crate::checklist::Month;
 use crate::entry::tariff;
 use crate::plan::derive::tariff_at;
+use crate::plan::pass_on;
 
 /// The state of each step that comes before the first readings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,8 +57,61 @@ impl FirstDay {
 pub(crate) fn has_assumed_prices(month: LocalMonth, park: Park<'_>) -> bool {
     let (_, last) = wattle_words::moment::of_month(month, park.offset()).unwrap_or_default();
     let tariff = tariff_at(wattle_defaults::park::TARIFF, last, park.registry);
+    // A park that stops billing at the utility's prices can return to these.
     let is_first = tariff.is_some_and(|it| it.from <= park.genesis.body().first_interval);
-    is_first && tariff.is_some_and(|it| is_default(it, month, park))
+    let had_utility_prices = park
+        .registry
+        .utility_lines()
+        .iter()
+        .any(|it| it.surcharge.is_some());
+    (is_first || had_utility_prices) && tariff.is_some_and(|it| is_default(it, month, park))
+}
+
+/// Whether a tenant's energy has built-in prices that are not those of its province and month.
+pub(crate) fn pays_default_tariff(
+    tenant: ParticipantId,
+    month: LocalMonth,
+    park: Park<'_>,
+) -> bool {
+    let last = IntervalRange::of_month(month, park.offset()).last;
+    let tariffs = points_of(tenant, park).map(|point| park.registry.lease(point, last).tariff);
+    let mut versions = tariffs.filter_map(|id| tariff_at(id, last, park.registry));
+    pass_on::can_bill_at_prices(month, park) && versions.any(|it| is_default(it, month, park))
+}
+
+/// Whether one of a tenant's plants earns the feed-in price with which parks of its province start.
+pub(crate) fn earns_default_feed_in(
+    tenant: ParticipantId,
+    month: LocalMonth,
+    park: Park<'_>,
+) -> bool {
+    let registry = park.registry;
+    let last = IntervalRange::of_month(month, park.offset()).last;
+    let province = Province::of_factor(&registry.factor);
+    let default = province.map_or(Some(TERMS.feed_in), |it| it.coal_price);
+
+    let founding = park.genesis.body().terms;
+    let mut versions = registry.fixed_terms.iter().filter(|it| it.from <= last);
+    let is_unchanged =
+        versions.all(|it| it.terms == founding && it.from <= park.genesis.body().first_interval);
+    let is_spot = registry.spot.iter().any(|it| it.at(last).is_some());
+
+    let own_prices = registry.leases().map_or(&[][..], |it| &it.feed_in_prices);
+    let lacks_own_price = |point: &Point| {
+        let own = own_prices
+            .iter()
+            .rfind(|it| it.0 == point.id && it.1 <= last);
+        point.generation_w > 0 && own.is_none_or(|it| it.2.is_none())
+    };
+    default == Some(founding.feed_in)
+        && is_unchanged
+        && !is_spot
+        && points_of(tenant, park).any(lacks_own_price)
+}
+
+fn points_of(tenant: ParticipantId, park: Park<'_>) -> impl Iterator<Item = &Point> {
+    let points = park.registry.points.iter().map(|row| &row.point);
+    points.filter(move |point| point.participant == tenant)
 }
 
 /// Whether a tariff has assumed prices, or a built-in table of another month or province.

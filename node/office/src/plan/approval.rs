@@ -79,6 +79,8 @@ fn doubts(problems: &[Warning]) -> Vec<Doubt> {
         DemandBelowMean,
         UtilityEnergy,
         FeedInPrice,
+        BandWithoutHours,
+        AssumedCapacity,
         DraftWarnings,
         FailedChecks,
     ];

@@ -8,6 +8,7 @@ use wattle_reports::invoice::{Bill, Provisional};
 use wattle_reports::markup::Markup;
 use wattle_reports::trading::needs_intervals;
 
+use crate::first_day;
 use crate::{Park, documents};
 
 /// A customer's closed bill for a month, or else its draft.
@@ -54,12 +55,20 @@ impl<'a> BillSource<'a> {
 
     /// Builds the bill. `None` if its items do not add up to its total.
     pub fn bill(self, lines: Option<Vec<SettledLine>>, park: Park<'_>) -> Option<Bill> {
-        Bill::new(
+        let month = self.invoice.month;
+        let id = self.customer.id;
+        let is_draft = self.draft.is_some();
+        let bill = Bill::new(
             (park.genesis.body(), park.registry),
             self.customer,
             (self.invoice, self.draft),
             lines,
-        )
+        )?;
+
+        Some(bill.with_default_prices(
+            is_draft && first_day::pays_default_tariff(id, month, park),
+            is_draft && first_day::earns_default_feed_in(id, month, park),
+        ))
     }
 }
 

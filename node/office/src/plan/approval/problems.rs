@@ -4,24 +4,29 @@
 use std::collections::BTreeSet;
 
 use crate::plan::pass_on;
-use crate::{first_day, province};
+use crate::{directory, first_day, province};
 use tr::tr;
 use wattle_checks::billing::describe;
 use wattle_client::api::{DraftMonth, Flag, FlagKind, WaitingRequest};
 use wattle_defaults::park::TARIFF;
+use wattle_formats::bill::LineKind;
 use wattle_formats::books::{Check, CheckCode, LIMITS, Overcharge, Reconciliation};
 use wattle_formats::record::Override;
 use wattle_formats::registration::Point;
 use wattle_formats::registration::TariffId;
 use wattle_market::interval::LocalMonth;
+use wattle_market::units::Price;
 use wattle_reports::draft::check_of;
 use wattle_reports::reconciliation::ReconciliationReport;
+use wattle_words::shown;
 
 use super::{Review, Warning};
 use crate::Park;
-use crate::entry::task;
-use crate::plan::derive::{Derived, tariff_at};
-use crate::plan::{DoubtCode, demand, feed_in, lease, shared_energy};
+use crate::entry::{tariff, task};
+use crate::plan::derive::{self, Derived, tariff_at};
+use crate::plan::{
+    DoubtCode, demand, feed_in, hours, lease, reading_rule, shared_energy, utility_lines,
+};
 
 /// A loss of this many times the margin check's limit is more likely a mistake than a policy.
 const LOSS_FACTOR: i64 = 3;
@@ -174,6 +179,27 @@ pub fn problems(
             (DoubtCode::UnsignedChange, true),
         );
     }
+    if let Some(day) = other_reading_day(draft, review, park) {
+        add(
+            of_park("draft.other_reading_day"),
+            reading_rule::wrong_day_text(day),
+            (DoubtCode::UtilityEnergy, false),
+        );
+    }
+    if let Some(text) = wrong_hours(draft, review, park) {
+        add(
+            of_park("draft.meter_hours"),
+            text,
+            (DoubtCode::BandWithoutHours, true),
+        );
+    }
+    if let Some(text) = assumed_capacity(draft, park) {
+        add(
+            of_park("draft.assumed_capacity"),
+            text,
+            (DoubtCode::AssumedCapacity, true),
+        );
+    }
     for doubt in demand::below_billed_means(draft, park) {
         add(
             of_park("draft.demand_below_mean"),
@@ -266,6 +292,80 @@ fn unapplied_reading_day(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
     let mut meters = draft.bills.iter().flat_map(|it| &it.meters);
     meters.any(|it| it.estimated > 0 && !it.is_deducted && !it.is_read_at_ends())
 .then(|| tr!("the readings of day {} close a month only under edition 9; run wattle registrar start", day))
+}
+
+/// The day on which most meters were read, if that misses the park's reading day and so leaves
+/// estimates or fails a check of the energy.
+fn other_reading_day(draft: &DraftMonth, review: Review<'_>, park: Park<'_>) -> Option<u8> {
+    let rule = park.registry.reading_rule(draft.status.last)?;
+    let fails = |code| {
+        review
+            .reconciliation
+            .is_some_and(|it| it.failure(code).is_some())
+    };
+    let has_failure = fails(CheckCode::UtilityEnergy) || fails(CheckCode::Losses);
+
+    let is_hand_read = |id| {
+        park.installed(id)
+            .is_some_and(|it| it.setup(draft.status.last).periodic)
+    };
+    let meters = draft.bills.iter().flat_map(|it| &it.meters);
+    let meters = Vec::from_iter(meters.filter(|it| is_hand_read(it.meter)));
+    let needed = meters.iter().filter_map(|meter| {
+        let read_at = meter.closing?.interval.next();
+        let day = reading_rule::needed_day(read_at, rule, park)?;
+        (read_at > draft.status.first && (has_failure || !meter.is_read_at_ends())).then_some(day)
+    });
+
+    let mut days = Vec::from_iter(needed);
+    days.sort_unstable();
+    (2 * days.len() > meters.len()).then(|| days[days.len() / 2])
+}
+
+/// Names the correction for meters whose registers would be billed in other bands.
+fn wrong_hours(draft: &DraftMonth, review: Review<'_>, park: Park<'_>) -> Option<String> {
+    review.reconciliation?.failed_bills().next()?;
+    let count = derive::left_behind(draft.status.last, park).len();
+    (count > 0).then(|| {
+        tr!(
+            "meters that have other hours than their tariff, so that their registers are billed in \
+             other bands: {0}; to see the correction, run: {1}",
+            count,
+            hours::COMMAND
+        )
+    })
+}
+
+/// A tenant or a kVA can be registered after the utility's bill has divided its basic charge.
+fn assumed_capacity(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
+    let month = draft.status.month;
+    let prices = park.registry.capacity.as_ref()?.at(draft.status.first)?;
+
+    let lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
+    let shares = lines.filter(|it| it.kind == LineKind::Capacity);
+    let collected: i128 = shares.map(|it| i128::from(it.amount.0)).sum();
+    let charged = utility_lines::recorded(month, park)
+        .basic
+        .map(|it| it.amount());
+    let has_grid_fee = prices.grid_fee != Price::ZERO;
+    if let Some(charged) = charged.filter(|it| !has_grid_fee && collected > it + it / 1_000) {
+        return Some(tr!(
+            "the tenants' shares are {0}, but the utility's capacity or demand charge is {1}; enter \
+             its bill again, so that it is divided by today's kVA",
+            shown::money(collected),
+            shown::money(charged)
+        ));
+    }
+
+    let points = pass_on::paying_for_assumed(month, park).into_iter();
+    let names = Vec::from_iter(points.map(|(point, _)| directory::point_label(point, park)));
+    (!names.is_empty()).then(|| {
+        tr!(
+            "these points would pay for kVA that nobody stated: {}; state it in the billing sheet \
+             or the tenant list, or enter the utility's bill again",
+            names.join(&tr!(", "))
+        )
+    })
 }
 
 fn warning(one: Override, text: String, doubt: DoubtCode, stops: bool) -> Warning {
@@ -410,6 +510,9 @@ fn unconfirmed_prices(draft: &DraftMonth, park: Park<'_>) -> Option<(&'static st
         );
         return Some((PROVISIONAL_PRICES, text));
     }
+    if utility_lines::recorded(month, park).surcharge.is_some() {
+        return None;
+    }
     if let Some(text) = province::foreign_hours(park.registry, status.last, park.offset()) {
         return Some(("draft.foreign_hours", text));
     }
@@ -436,10 +539,12 @@ fn occupied<'a>(draft: &DraftMonth, park: Park<'a>) -> impl Iterator<Item = &'a 
 fn old_prices(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
     let registry = park.registry;
     let status = &draft.status;
-    let used =
-        BTreeSet::from_iter(occupied(draft, park).map(|it| registry.lease(it, status.last).tariff));
+    let of_points = occupied(draft, park).map(|it| registry.lease(it, status.last).tariff);
+    let of_points = Vec::from_iter(of_points);
+    let used = BTreeSet::from_iter(of_points.iter().copied());
 
     let since = |at| LocalMonth::of(at, park.offset());
+    let of_park = tariff::of_park(status.last, park);
     let is_old = |id: &TariffId| {
         let changed = |back: u32| {
             registry
@@ -447,10 +552,12 @@ fn old_prices(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
                 .iter()
                 .any(|it| it.id == *id && since(it.from).0 + back == status.month.0)
         };
-        let is_average = registry.leases().and_then(|it| it.average(*id)).is_some();
+        // A lease's own price changes only when its terms do.
+        let is_shared = of_points.iter().filter(|own| *own == id).count() > 1;
+        let is_table = of_park.contains_key(id) && (*id == TARIFF || is_shared);
         tariff_at(*id, status.last, registry).is_some_and(|row| {
             since(row.from) < status.month
-                && (row.by_calendar.is_some() || !is_average && changed(1) && changed(2))
+                && (row.by_calendar.is_some() || is_table && changed(1) && changed(2))
         })
     };
     let old = Vec::from_iter(used.into_iter().filter(is_old).map(|id| id.to_string()));
