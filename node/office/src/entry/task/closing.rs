@@ -17,7 +17,8 @@ pub(super) fn is_hand_read(meter: MeterId, park: Park<'_>) -> bool {
 }
 
 /// The inputs for one meter's registers.
-pub(super) fn inputs(meter: MeterId, park: Park<'_>) -> Vec<Input> {
+pub(super) fn inputs(meter: MeterId, task: &Task<'_>) -> Vec<Input> {
+    let park = task.park;
     let label = tr!(
         "Final reading of {}, kWh",
         directory::details(meter, park.now, park)
@@ -31,7 +32,7 @@ pub(super) fn inputs(meter: MeterId, park: Park<'_>) -> Vec<Input> {
         let name = format!("demand{meter}");
         Input::new(&name, InputKind::Number, tr!("Maximum demand, kW")).optional()
     });
-    let bands = band_inputs(&format!("band{meter}-"), meter, park).collect();
+    let bands = band_inputs(&format!("band{meter}-"), meter, task).collect();
     [vec![total], bands, Vec::from_iter(peak)].concat()
 }
 

@@ -15,6 +15,7 @@ use wattle_words::moment;
 use super::{FormOrChooser, Task, reason_input, refusal_message};
 use crate::entry::{Form, Input, InputKind, kw, kwh, rejected, text};
 use crate::plan::correction::{self, Correction};
+use crate::plan::history::History;
 use crate::plan::meter_change::{self, MeterChange};
 use crate::plan::reading::{self, ReadingRequest};
 use crate::plan::{Plan, demand, tenancy};
@@ -73,7 +74,7 @@ pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
         )
         .hint(displayed()),
     ];
-    inputs.extend(band_inputs("last", meter, park));
+    inputs.extend(band_inputs("last", meter, &task));
     inputs.push(
         Input::new(
             "start",
@@ -82,7 +83,7 @@ pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
         )
         .value(Some(0)),
     );
-    inputs.extend(band_inputs("start", meter, park));
+    inputs.extend(band_inputs("start", meter, &task));
     inputs.extend([
         Input::new(
             "ratio",
@@ -288,7 +289,7 @@ pub(super) fn reading(task: Task<'_>) -> FormOrChooser {
         Input::new("register", InputKind::Number, tr!("Total register, kWh"))
             .hint(Some(tr!("As displayed, without the ratio."))),
     ];
-    inputs.extend(band_inputs("band", meter, park).chain([Input::reason()]));
+    inputs.extend(band_inputs("band", meter, &task).chain([Input::reason()]));
 
     task.finish(form, inputs, |form, task| {
         let at = form.required("at", |it| park.interval(it))?;
@@ -329,21 +330,30 @@ fn ratio_of(meter: MeterId, park: Park<'_>) -> Ratio {
         .map_or(Ratio::ONE, |it| it.ratio(park.now))
 }
 
-/// One input for each time-of-use register that a hand-read meter has.
+/// One input for each time-of-use register that a hand-read meter has. A register keeps its value
+/// when its band no longer has hours.
 pub(super) fn band_inputs(
     prefix: &str,
     meter: MeterId,
-    park: Park<'_>,
-) -> impl Iterator<Item = Input> {
+    task: &Task<'_>,
+) -> impl Iterator<Item = Input> + use<> {
+    let park = task.park;
+    let prefix = prefix.to_owned();
     let setup = park
         .installed(meter)
         .map(|it| it.setup(park.now))
         .filter(|it| it.periodic);
     let windows = setup.unwrap_or_default().windows;
+
+    let history = History::load_registers(meter, (park.now, park.now), task.records);
+    let reads = history.and_then(|it| it.known.billing).map(|it| it.reads);
+    let latest = reads.into_iter().flatten().rev().find_map(|it| it.bands);
+
     let has_band = move |band: &u8| {
+        let has_value = latest.is_some_and(|it| it[usize::from(*band)] > WattHours::ZERO);
         windows
             .iter()
-            .any(|it| it.band == *band || *band == FLAT_BAND)
+            .any(|it| it.band == *band || *band == FLAT_BAND || has_value)
     };
     (0..BANDS as u8).filter(has_band).map(move |band| {
         Input::new(

@@ -28,7 +28,7 @@ pub(super) fn plant(task: Task<'_>) -> FormOrChooser {
         Input::new("power", InputKind::Number, tr!("Rated power, kW")),
         Input::new("wiring", InputKind::Choice(wirings), tr!("Wiring")),
     ];
-    inputs.extend(meters.iter().flat_map(|id| closing::inputs(*id, park)));
+    inputs.extend(meters.iter().flat_map(|id| closing::inputs(*id, &task)));
     inputs.extend(meter_inputs(meters.is_empty()));
     inputs.push(reason_input());
 

@@ -48,7 +48,7 @@ pub(super) fn move_out(task: Task<'_>) -> FormOrChooser {
 
     let mut meters = directory::meters_of(point.id, park.now, park);
     meters.retain(|id| row.until.is_none() && closing::is_hand_read(*id, park));
-    let readings = meters.iter().flat_map(|id| closing::inputs(*id, park));
+    let readings = Vec::from_iter(meters.iter().flat_map(|id| closing::inputs(*id, &task)));
     let others = [
         Input::new(
             "successor",
