@@ -187,7 +187,7 @@ fn label(field: ChangedField) -> String {
         Replacement => tr!("Meter replacement, kWh"),
         Ratio => tr!("Transformer ratio"),
         Parent => tr!("Parent meter"),
-        MeterSetup => tr!("Corrected meter details"),
+        MeterSetup => tr!("Meter hours or details"),
         Handover => tr!("Handover between points"),
         MoveIn => tr!("Move-in"),
         MoveOut => tr!("Move-out"),
