@@ -104,6 +104,8 @@ pub(super) fn by_heading(heading: &str) -> Option<SheetRole> {
 /// The role of a heading about money. The inner `None` is a question.
 fn money(heading: &str, text: &str) -> Option<Option<SheetRole>> {
     use SheetRole::*;
+    // This word is not about rent.
+    let text = &text.replace("current", "");
     let is_price = has(text, "单价|电价|价格|一口价|price|rate");
     let is_amount = has(
         text,
