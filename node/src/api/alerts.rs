@@ -274,7 +274,7 @@ async fn unsigned_months(api: &Api) -> Result<Vec<(LocalMonth, DeliveryInterval)
             registry: &registry,
             now,
         };
-        let derived = derive::missing(park, &LedgerRecords::new(&ledger, park), None);
+        let derived = derive::due(park, &LedgerRecords::new(&ledger, park));
         let first = derived.iter().filter_map(|it| it.month).min();
         let due = months
             .iter()

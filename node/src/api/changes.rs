@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::{RawQuery, State};
-use wattle_client::api::ChangeReport;
+use wattle_client::api::{ChangeReport, RegisteredTariff};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_office::Park;
@@ -26,11 +26,23 @@ pub(super) async fn changes(
     RawQuery(query): RawQuery,
 ) -> Result<Json<ChangeReport>, Failure> {
     reader.check_office()?;
-    let parameters = Parameters::parse(query.as_deref(), &["participant", "min_entries"])?;
+    let names = ["participant", "min_entries", "own_tariffs"];
+    let parameters = Parameters::parse(query.as_deref(), &names)?;
+    if parameters.optional("own_tariffs")? == Some(true) {
+        let mut report = ChangeReport::default();
+        report.own_tariffs = Some(own_tariffs(&api).await?);
+        return Ok(Json(report));
+    }
+
     let payee = parameters.optional("participant")?.map(ParticipantId);
     let entries = parameters.optional("min_entries")?;
 
     Ok(Json(current(&api, payee, entries).await?))
+}
+
+/// The versions of the park's tariff that no utility bill has set.
+pub(super) async fn own_tariffs(api: &Api) -> Result<Vec<RegisteredTariff>, Failure> {
+    with_park_history(api, |history, _| history.changes.own_tariffs()).await
 }
 
 /// The report from a draft of at least `entries` entries, or else of all.

@@ -22,6 +22,10 @@ use super::query::Parameters;
 use super::registry::registry_of;
 use super::{Api, corrections, draft};
 
+/// A list of months drafts the load curves of at most this many of the latest. An older month gets
+/// its own once its reconciliation is opened.
+const LOAD_CURVES_MAX: usize = 12;
+
 /// `GET /v1/reconciliation`.
 pub(super) async fn month(
     State(api): State<Api>,
@@ -137,8 +141,22 @@ pub(super) async fn accounts(
     .await
 }
 
-/// The restated totals of every closed month.
+/// The restated totals of every closed month. Only its load curve can rule out a month's export.
 pub(super) async fn totals(api: &Api) -> Result<Vec<MonthTotals>, Failure> {
+    let all = totals_so_far(api).await?;
+    let latest = all.iter().rev().take(LOAD_CURVES_MAX);
+    let unknown = Vec::from_iter(latest.filter(|it| it.exported.is_none()).map(|it| it.month));
+    if unknown.is_empty() {
+        return Ok(all);
+    }
+
+    for month in unknown {
+        add_load_curve(api, month).await?;
+    }
+    totals_so_far(api).await
+}
+
+async fn totals_so_far(api: &Api) -> Result<Vec<MonthTotals>, Failure> {
     with_park_books(api, |books, state| {
         closed(books, state, |_| true)
             .iter()

@@ -28,6 +28,7 @@ pub(super) fn signed_record_in(leaf: &[u8]) -> Option<(PublicKey, Record)> {
 
 pub(super) fn is_input(action: &Action) -> bool {
     ChangeLog::also_reads(action)
+        || is_stated_by_papers(action)
         || matches!(
             action,
             Action::Register(_)
@@ -36,6 +37,17 @@ pub(super) fn is_input(action: &Action) -> bool {
                 | Action::CountersignNotes(_)
                 | Action::ReverseUtilityBill { .. }
         )
+}
+
+/// What else the books need to tell a month's first statements from corrections.
+fn is_stated_by_papers(action: &Action) -> bool {
+    matches!(
+        action.backdated().as_ref().unwrap_or(action),
+        Action::SetCapacity { .. }
+            | Action::SetContract { .. }
+            | Action::SetGridTerms { .. }
+            | Action::RegisterBoundaryMeter(_)
+    )
 }
 
 pub(super) fn changes_bills(body: &EventBody) -> bool {

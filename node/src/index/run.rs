@@ -1,7 +1,7 @@
 //! A run: an immutable file with the sorted rows for a range of the log.
 //!
 //! ```text
-//! "wattle/index/v3\n" ‖ first u64 ‖ end u64 ‖ places u64 ‖ results u64 ‖ SHA-256 of these
+//! "wattle/index/v4\n" ‖ first u64 ‖ end u64 ‖ places u64 ‖ results u64 ‖ SHA-256 of these
 //! ‖ places, 32 bytes each ‖ results, 96 bytes each ‖ offsets, a u32 for each leaf
 //! ‖ SHA-256 of all three                                                   little-endian
 //! ```
@@ -21,7 +21,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use wattle_formats::hash::{Hash, RunningHash, sha256};
 use wattle_ordered::Map;
 
-const DOMAIN: &[u8; 16] = b"wattle/index/v3\n";
+const DOMAIN: &[u8; 16] = b"wattle/index/v4\n";
 const HEAD_BYTES: usize = 16 + 4 * 8;
 const DIGEST_BYTES: u64 = 32;
 const RESULT_BYTES: usize = KEY_BYTES + VALUE_BYTES;

@@ -141,7 +141,7 @@ async fn review(context: OfficeContext) -> Page {
     let requests = requests::waiting(&context.api).await?;
     context
         .page(move |context| {
-            let derived = derive::missing(context.park(), &context.records(), None);
+            let derived = derive::due(context.park(), &context.records());
             let review = Review {
                 reconciliation: reconciliation.as_ref(),
                 edition: context.ledger.edition(EDITIONS),
@@ -276,7 +276,7 @@ async fn waiting_list(context: OfficeContext) -> Page {
             credits.retain(|it| pending.iter().all(|note| note.event != it.entry));
             others.credits = credits.len();
             others.deposits = records.unconfirmed_deposits().len();
-            let derived = derive::missing(context.park(), &records, None).into_iter();
+            let derived = derive::due(context.park(), &records).into_iter();
             others.derived = derived.map(|it| it.text).collect();
 
             let reopen =

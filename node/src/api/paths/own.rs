@@ -273,6 +273,10 @@ pub(super) fn offices() -> Vec<Route> {
                 "Return this payee's statement since its last payout instead.",
             )
             .optional_query::<u64>("min_entries", "As for `/v1/draft`.")
+            .optional_query::<bool>(
+                "own_tariffs",
+                "Return only the versions of the park's tariff that no utility bill has set.",
+            )
             .json::<wattle_client::api::ChangeReport>(),
         ),
         route(

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use axum::extract::{FromRequestParts, RawQuery, State};
 use axum::http::request::Parts;
 use tokio::runtime::Handle;
-use wattle_client::api::{BillingStatus, ClosedMonth, Declarations, Registry};
+use wattle_client::api::{BillingStatus, ClosedMonth, Declarations, RegisteredTariff, Registry};
 use wattle_formats::bill::Note;
 use wattle_formats::books::Reconciliation;
 use wattle_formats::browser::BrowserKey;
@@ -33,7 +33,7 @@ use crate::api::access::{AuthenticatedReader, Reader};
 use crate::api::failure::{Deadline, Failure};
 use crate::api::pages::{asked::PageContext, render_page};
 use crate::api::{
-    Api, billing, corrections, declarations, draft, months, reconciliation, registry,
+    Api, billing, changes, corrections, declarations, draft, months, reconciliation, registry,
 };
 
 /// What a meter reader's phone may open. The first page leads it to the second.
@@ -299,5 +299,11 @@ impl Archive for OfficeContext {
             }
         }
         Some(Ok(self.ledger.clone()))
+    }
+
+    fn own_tariffs(&self) -> Option<Vec<RegisteredTariff>> {
+        Handle::current()
+            .block_on(changes::own_tariffs(&self.api))
+            .ok()
     }
 }
