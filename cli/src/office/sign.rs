@@ -200,7 +200,7 @@ impl Signer<'_> {
             .into_iter()
             .map(PendingApproval::Request);
         let registry = self.client.registry()?;
-        let mut derived = derived::missing(&self.park, &registry, &self.key, None)?;
+        let mut derived = derived::missing(&self.park, &registry, &self.key)?;
         if derived.is_empty() {
             derived = derived::shared_energy(&self.park, &registry, &self.key)?;
         }

@@ -163,7 +163,7 @@ fn check_keys(
     dry_run: bool,
 ) -> Result<(), Failure> {
     let (what, key) = match has_closed {
-        false if matches!(command, CorrectCommand::UtilityBill { .. }) => {
+        false if matches!(command, CorrectCommand::UtilityBill { hours: false, .. }) => {
             return Err(Failure::usage(
                 tr!("the correction affects no closed month"),
                 tr!("correct open months at the source, as in docs/guides/operator/month-close.md"),

@@ -88,7 +88,7 @@ pub(super) fn show(
     };
     let mut remarks = Vec::new();
     if reconciled.is_some() {
-        let derived = derived::missing(park, registry, &park.reader_key()?, None)?;
+        let derived = derived::missing(park, registry, &park.reader_key()?)?;
         let all = problems(
             month,
             reconciled.as_ref(),
@@ -284,7 +284,7 @@ pub(super) fn approve(
     let client = park.private_client(key.clone());
     let offset = park.offset();
     let derived = if consent.dry_run {
-        derived::missing(park, registry, &key, None)?
+        derived::missing(park, registry, &key)?
     } else {
         derived::complete_month(park, &key)?
     };

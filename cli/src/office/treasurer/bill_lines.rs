@@ -1,14 +1,14 @@
 //! The options of `wattle treasurer bill record` for the bill's lines and for what tenants pay.
 
+use std::collections::BTreeMap;
+
 use clap::{Args as ClapArgs, ValueEnum};
 use wattle_defaults::hours::{BandPrices, SeasonHours};
-use wattle_formats::record::{BasicCharge, UtilityLines};
-use wattle_market::interval::LocalMonth;
+use wattle_formats::metering::BANDS;
 use wattle_market::units::{Price, WattHours};
-use wattle_office::plan::pass_on::{self, PassOn};
-use wattle_office::plan::utility_lines;
-use wattle_office::{Park, values};
-use wattle_words::amount;
+use wattle_office::entry::utility_bill::band_fields;
+use wattle_office::values;
+use wattle_words::{amount, shown};
 
 /// An omitted option keeps the month's recorded value, or the previous month's choice.
 #[derive(Debug, ClapArgs)]
@@ -17,7 +17,7 @@ pub(crate) struct BillLinesOptions {
     #[arg(long, value_name = "BAND=ENERGY", value_parser = values::band_register)]
     band: Vec<(usize, WattHours)>,
 
-    /// The bill's price of each band, such as peak=1.05,flat=0.68,valley=0.30
+    /// The bill's price of each band, or its sum, such as peak=0.92+0.13,flat=0.68,valley=0.30
     #[arg(long, value_name = "PRICES")]
     price: Option<BandPrices>,
 
@@ -68,57 +68,82 @@ pub(crate) struct BillLinesOptions {
 enum Item {
     Prices,
     Remainder,
+    #[value(alias = "demand")]
     Capacity,
     CommonAreas,
     Losses,
     PowerFactor,
 }
 
+impl Item {
+    /// The form's checkbox.
+    fn field(self) -> &'static str {
+        match self {
+            Item::Prices => "bill_at",
+            Item::Remainder => "remainder",
+            Item::Capacity => "pass_capacity",
+            Item::CommonAreas => "common",
+            Item::Losses => "losses",
+            Item::PowerFactor => "pass_power_factor",
+        }
+    }
+}
+
 impl BillLinesOptions {
-    /// The month's lines with these options, unless they state none.
-    pub(super) fn lines(&self, month: LocalMonth, park: Park<'_>) -> Option<UtilityLines> {
-        let recorded = utility_lines::recorded(month, park);
-        let mut lines = recorded.clone();
-        lines.energies = values::all_bands(&self.band).or(lines.energies);
-        lines.prices = self.price.map_or(lines.prices, Into::into);
-        if lines.energies.is_some() || lines.has_prices() {
-            let proposed = || utility_lines::proposed_hours(month, park);
-            if let Some(hours) = self.hours.clone().or_else(proposed) {
-                utility_lines::set_hours(&mut lines, &hours, park);
+    /// The fields of the utility bill's form that these options fill in. An empty one is cleared.
+    pub(super) fn fields(&self) -> BTreeMap<String, String> {
+        let mut fields = self.band_fields();
+        let mut fill = |name: &str, value: Option<String>| {
+            fields.extend(value.map(|value| (name.to_owned(), value)));
+        };
+        let kilo = |value: Option<u32>| value.map(|it| shown::fixed(it, 3));
+        let tick = |is_ticked: bool| is_ticked.then(|| "on".to_owned());
+
+        fill("hours", self.hours.as_ref().map(SeasonHours::to_string));
+        if self.basic_price.is_some() {
+            fill("demand", Some(kilo(self.demand).unwrap_or_default()));
+            fill("capacity", Some(kilo(self.capacity).unwrap_or_default()));
+        }
+        fill("basic_price", self.basic_price.map(price_text));
+        fill("added_losses", self.added_losses.map(energy_text));
+        fill("no_export", tick(self.no_export));
+        fill("remainder_reason", self.remainder_reason.clone());
+
+        // A surcharge implies the bill's prices, and ends with them.
+        fill("surcharge", self.surcharge.map(price_text));
+        fill(Item::Prices.field(), tick(self.surcharge.is_some()));
+        for item in &self.stop_passing_on {
+            fill(item.field(), Some(String::new()));
+            if *item == Item::Prices && !self.pass_on.contains(item) {
+                fill("surcharge", Some(String::new()));
             }
         }
-
-        if let Some(price) = self.basic_price {
-            let demand = self.demand.map(|it| BasicCharge::demand(it, price));
-            lines.basic = demand.or(self.capacity.map(|it| BasicCharge::capacity(it, price)));
+        for item in &self.pass_on {
+            fill(item.field(), tick(true));
         }
-        lines.added_losses = self.added_losses.unwrap_or(lines.added_losses);
-        lines.has_no_export |= self.no_export;
-        if let Some(reason) = &self.remainder_reason {
-            lines.remainder_reason.clone_from(reason);
-        }
-        (lines != recorded).then_some(lines)
+        fields
     }
 
-    /// The choices that these options change.
-    pub(super) fn pass_on(&self, month: LocalMonth, park: Park<'_>) -> PassOn {
-        let choice = |item| {
-            let is_on = self.pass_on.contains(&item).then_some(true);
-            is_on.or(self.stop_passing_on.contains(&item).then_some(false))
-        };
-        let current = PassOn::of(month, park).prices.flatten();
-        let surcharge = self.surcharge.or(current).unwrap_or_default();
-        let bills_at_prices = choice(Item::Prices).or(self.surcharge.map(|_| true));
-        let areas = pass_on::common_areas(month, park).into_iter();
+    /// `--band` and `--price` each replace all bands.
+    fn band_fields(&self) -> BTreeMap<String, String> {
+        let energies = values::all_bands(&self.band);
+        let prices: Option<[Option<Price>; BANDS]> = self.price.map(Into::into);
 
-        let mut choices = PassOn::default();
-        choices.prices = bills_at_prices.map(|is_on| is_on.then_some(surcharge));
-        choices.remainder = choice(Item::Remainder);
-        choices.capacity = choice(Item::Capacity);
-        choices.common_areas = choice(Item::CommonAreas)
-            .map(|is_on| areas.filter(|_| is_on).map(|it| it.id).collect());
-        choices.losses = choice(Item::Losses);
-        choices.power_factor = choice(Item::PowerFactor);
-        choices
+        let mut fields = BTreeMap::new();
+        for band in 0..BANDS {
+            let [energy_field, price_field] = band_fields(band);
+            let price = prices.map(|all| all[band].map(price_text).unwrap_or_default());
+            fields.extend(energies.map(|all| (energy_field, energy_text(all[band]))));
+            fields.extend(price.map(|text| (price_field, text)));
+        }
+        fields
     }
+}
+
+fn price_text(price: Price) -> String {
+    shown::fixed(price.0, 6)
+}
+
+fn energy_text(energy: WattHours) -> String {
+    shown::fixed(energy.0, 3)
 }

@@ -114,7 +114,7 @@ fn bill(
     let Treasury { park, registry, .. } = *treasury;
     match command {
         BillCommand::Record(args) => {
-            let request = super::utility_bill::request(args, park.office(registry));
+            let request = super::utility_bill::request(args, park.office(registry))?;
             let status = treasury.client.billing(None)?.unwrap_or_default();
             let plan = with_records(park, registry, &treasury.key, |records| {
                 pass_on::enter(&request, &status, park.office(registry), records)

@@ -5,6 +5,7 @@ use std::io;
 use tr::tr;
 use wattle_formats::billing::UtilityBill;
 use wattle_formats::event::Action;
+use wattle_office::entry;
 use wattle_office::plan::correction::CorrectionPlan;
 use wattle_office::plan::pass_on;
 use wattle_office::plan::utility_bill::{self, UtilityBillRequest};
@@ -17,7 +18,10 @@ use crate::shared::client::records::with_records;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 
-pub(super) fn request(args: &BillRecordArgs, park: wattle_office::Park<'_>) -> UtilityBillRequest {
+pub(super) fn request(
+    args: &BillRecordArgs,
+    park: wattle_office::Park<'_>,
+) -> Result<UtilityBillRequest, Failure> {
     let bill = UtilityBill {
         imported: args.imported,
         exported: args.exported,
@@ -27,12 +31,11 @@ pub(super) fn request(args: &BillRecordArgs, park: wattle_office::Park<'_>) -> U
     let mut request = UtilityBillRequest::new(args.month, bill);
     request.items = [args.power_factor, args.overrun, args.exports];
     request.energy_charge = args.energy_charge;
-    request.lines = args.lines.lines(args.month, park);
-    request.pass_on = args.lines.pass_on(args.month, park);
+    entry::utility_bill::fill(&mut request, &args.lines.fields(), park)?;
     if let Some(purchases) = args.purchases {
         request.set_purchases(purchases);
     }
-    request
+    Ok(request)
 }
 
 /// Returns false if the bill is simply recorded, or rejected because nobody confirms a replacement.
@@ -44,7 +47,7 @@ pub(super) fn enter_again(
     let park = treasury.park;
     let registry = treasury.registry;
     let key = &treasury.key;
-    let mut request = request(args, park.office(registry));
+    let mut request = request(args, park.office(registry))?;
     let status = treasury.client.billing(None)?.unwrap_or_default();
     let reason = args
         .reason

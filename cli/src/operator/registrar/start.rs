@@ -24,7 +24,7 @@ use super::args::StartArgs;
 use crate::shared::changes::billing_rules::move_in_start;
 use crate::shared::changes::review::Consent;
 use crate::shared::changes::review::Gate;
-use crate::shared::changes::review::backdate_if_past;
+use crate::shared::changes::review::{backdate_if_past, sign_all};
 use crate::shared::changes::start_plan::{describe, is_billing, plan};
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
 use crate::shared::files::published;
@@ -243,6 +243,10 @@ pub(super) fn run(
             }
         }
         steps.push(step);
+    }
+    // The review adds the amendments of any meters that follow a new tariff.
+    if let Some(key) = &key {
+        sign_all(confirmed, key, park)?.map_or(Ok(()), |last| last.check())?;
     }
     if let Some(first) = past {
         inform!(

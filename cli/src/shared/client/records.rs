@@ -321,6 +321,10 @@ impl Records for NodeRecords<'_> {
         self.fetch(|client| client.declarations(year))
     }
 
+    fn own_tariffs(&self) -> Option<Vec<wattle_client::api::RegisteredTariff>> {
+        self.fetch(Client::own_tariffs)?
+    }
+
     fn open_orders(&self) -> Vec<OpenOrder> {
         let holder = self
             .signer

@@ -9,7 +9,6 @@ use std::time::{Duration, Instant};
 use clap::Args as ClapArgs;
 use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_client::api::Registry;
 use wattle_client::{Client, Proxy, durable};
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::SigningKey;
@@ -107,9 +106,7 @@ pub(crate) struct Settings {
     login: OnceLock<Login>,
     /// The first key that was read and the hash of its file, to avoid a second passphrase prompt.
     pub(crate) unlocked: OnceLock<(Hash, SigningKey)>,
-    /// The registry before the command confirmed an action from which others can follow.
-    pub(crate) changed_from: OnceLock<Registry>,
-    /// The key that signed such an action.
+    /// The key that signed an action from which others can follow.
     pub(crate) signer: OnceLock<SigningKey>,
 }
 
@@ -156,7 +153,6 @@ impl Settings {
             urls,
             login: OnceLock::new(),
             unlocked: OnceLock::new(),
-            changed_from: OnceLock::new(),
             signer: OnceLock::new(),
             proxy: proxy.transpose()?,
             ca: path(&global.ca, "WATTLE_CA"),
@@ -231,7 +227,6 @@ impl Settings {
             data_dir: Some(path.to_owned()),
             key: None,
             login: OnceLock::new(),
-            changed_from: OnceLock::new(),
             signer: OnceLock::new(),
             ..self.clone()
         }

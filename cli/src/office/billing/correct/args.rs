@@ -131,11 +131,15 @@ pub(crate) enum CorrectCommand {
         #[command(flatten)]
         options: CorrectArgs,
     },
-    /// Apply the average prices of a utility bill that was recorded after the close
+    /// Apply the average prices of a late utility bill, or the hours that a bill has set
     UtilityBill {
-        /// Closed month, such as 2026-07
+        /// Closed month, such as 2026-07; with --hours, the first one [default: the park's first]
         #[arg(long, value_parser = wattle_words::moment::month)]
-        month: LocalMonth,
+        #[arg(required_unless_present = "hours")]
+        month: Option<LocalMonth>,
+        /// Find and correct the months in which meters kept other hours than their tariff's
+        #[arg(long, conflicts_with = "through")]
+        hours: bool,
         #[command(flatten)]
         options: CorrectArgs,
     },

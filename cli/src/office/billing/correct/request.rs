@@ -8,6 +8,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::point::PointId;
 use wattle_office::plan::Plan;
 use wattle_office::plan::correction::{Correction, Input};
+use wattle_office::plan::hours;
 use wattle_office::plan::prices::Prices;
 use wattle_office::plan::reading::{self, ReadingRequest};
 use wattle_office::plan::tenancy;
@@ -180,8 +181,14 @@ pub(super) fn parse<'a>(
                 options,
             ));
         }
-        CorrectCommand::UtilityBill { month, options } => {
-            (start(*month)?, Input::UtilityBill(*month), options)
+        CorrectCommand::UtilityBill {
+            month: Some(month),
+            hours: false,
+            options,
+        } => (start(*month)?, Input::UtilityBill(*month), options),
+        CorrectCommand::UtilityBill { month, options, .. } => {
+            let (correction, preview) = hours::correction(*month, park.office(registry));
+            return Ok((correction, preview, options));
         }
     };
 

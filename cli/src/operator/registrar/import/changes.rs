@@ -95,9 +95,11 @@ impl Changes {
         park: &Park<'_>,
         registry: &Registry,
     ) -> Result<(), Failure> {
-        let sign = |(it, offices): &(Replacement, AvailableKeys)| {
-            offices.sign(&it.correction, actions, park, registry)
-        };
-        self.calculated.as_ref().map_or(Ok(()), sign)
+        match &self.calculated {
+            Some((it, offices)) => offices.sign(&it.correction, actions, park, registry),
+            // The review can add amendments to a list that replaces nothing.
+            None if actions.is_empty() => Ok(()),
+            None => crate::shared::changes::replacement::sign_as_offices(&actions, park, registry),
+        }
     }
 }

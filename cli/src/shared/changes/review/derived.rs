@@ -21,10 +21,10 @@ use crate::shared::terminal::question;
 
 /// Runs after every command. The command's own work is recorded, so a failure is only a warning.
 pub(crate) fn after_command(settings: &Settings) {
-    let (Some(before), Some(key)) = (settings.changed_from.get(), settings.signer.get()) else {
+    let Some(key) = settings.signer.get() else {
         return;
     };
-    let completed = Park::open(settings).and_then(|park| complete(&park, key, Some(before)));
+    let completed = Park::open(settings).and_then(|park| complete(&park, key));
     match completed {
         Ok(waiting) => {
             for it in waiting {
@@ -45,10 +45,9 @@ pub(crate) fn missing(
     park: &Park<'_>,
     registry: &Registry,
     key: &SigningKey,
-    before: Option<&Registry>,
 ) -> Result<Vec<Derived>, Failure> {
     with_records(park, registry, key, |records| {
-        derive::missing(park.office(registry), records, before)
+        derive::due(park.office(registry), records)
     })
 }
 
@@ -74,19 +73,15 @@ pub(crate) fn shared_energy(
 }
 
 /// Signs what is missing if the registrar's key is at hand, and returns what is left.
-pub(crate) fn complete(
-    park: &Park<'_>,
-    key: &SigningKey,
-    before: Option<&Registry>,
-) -> Result<Vec<Derived>, Failure> {
+pub(crate) fn complete(park: &Park<'_>, key: &SigningKey) -> Result<Vec<Derived>, Failure> {
     sign(park, key, &|registry, reader| {
-        missing(park, registry, reader, before)
+        missing(park, registry, reader)
     })
 }
 
 /// The same before an approval, which also needs the month's shared energy.
 pub(crate) fn complete_month(park: &Park<'_>, key: &SigningKey) -> Result<Vec<Derived>, Failure> {
-    let waiting = complete(park, key, None)?;
+    let waiting = complete(park, key)?;
     if waiting.is_empty() {
         // The approval's problems name it if it stays unsigned.
         sign(park, key, &|registry, reader| {

@@ -42,7 +42,11 @@ pub(crate) struct Gate<'a> {
 
 /// An action that has passed the gate.
 #[derive(Debug, Clone)]
-pub(crate) struct ConfirmedAction(Action);
+pub(crate) struct ConfirmedAction {
+    action: Action,
+    /// Whether other actions can follow from it, such as an average price.
+    has_follow_up: bool,
+}
 
 impl<'a> Gate<'a> {
     /// Uses `--key`, or the key with this name in the data directory.
@@ -182,18 +186,12 @@ impl<'a> Gate<'a> {
         if reviewed.doubts().is_empty() && !reviewed.actions().is_empty() {
             self.agree(reviewed.effect())?;
         }
-        if reviewed
-            .actions()
-            .iter()
-            .any(|it| derive::may_follow(it, self.registry))
-        {
-            self.park
-                .settings
-                .changed_from
-                .get_or_init(|| self.registry.clone());
-        }
-        let actions = reviewed.actions().iter().cloned();
-        Ok(Some(actions.map(ConfirmedAction).collect()))
+
+        let confirmed = |action: &Action| ConfirmedAction {
+            action: action.clone(),
+            has_follow_up: derive::may_follow(action, self.registry),
+        };
+        Ok(Some(reviewed.actions().iter().map(confirmed).collect()))
     }
 
     /// Confirms a plan and signs it up to its first rejection. Returns the last outcome, or `None`
@@ -280,20 +278,23 @@ impl<'a> Gate<'a> {
 
 impl ConfirmedAction {
     pub(crate) fn action(&self) -> &Action {
-        &self.0
+        &self.action
     }
 
     /// Joins confirmed registrations, so that one signature covers them.
     pub(crate) fn joined(all: &[ConfirmedAction], items: Vec<Registration>) -> ConfirmedAction {
         let actions = items.iter().cloned().map(Action::from);
-        assert!(actions.eq(all.iter().map(|it| it.0.clone())));
-        ConfirmedAction(Action::Register(items))
+        assert!(actions.eq(all.iter().map(|it| it.action.clone())));
+        ConfirmedAction {
+            action: Action::Register(items),
+            has_follow_up: all.iter().any(|it| it.has_follow_up),
+        }
     }
 
     /// Signs and sends the action, and waits for its outcome.
     pub(crate) fn sign(self, key: &SigningKey, park: &Park<'_>) -> Result<RecordedEvent, Failure> {
         // The ledger would also accept the treasurer's key, but no bill would show the change.
-        if let Action::Record(record) = &self.0
+        if let Action::Record(record) = &self.action
             && record.kind == Record::PAYMENT_OPTIONS
             && record
                 .payment_options(park.role_of(&key.public())?)
@@ -308,12 +309,12 @@ impl ConfirmedAction {
             ));
         }
 
-        if park.settings.changed_from.get().is_some() {
+        if self.has_follow_up {
             park.settings.signer.get_or_init(|| key.clone());
         }
-        let action = match self.0.as_submitted() {
+        let action = match self.action.as_submitted() {
             Some((_, own)) if !park.enters_readings(&key.public()) => own,
-            _ => self.0,
+            _ => self.action,
         };
         park.submit_dated(key, action, park.status.park_time_ms)
     }
@@ -326,7 +327,11 @@ impl Park<'_> {
         key: &SigningKey,
         action: Action,
     ) -> Result<RecordedEvent, Failure> {
-        ConfirmedAction(review::plain([action]).actions()[0].clone()).sign(key, self)
+        let confirmed = ConfirmedAction {
+            action: review::plain([action]).actions()[0].clone(),
+            has_follow_up: false,
+        };
+        confirmed.sign(key, self)
     }
 
     /// Reviews, signs and sends one action as [`Gate::follow_up`] does, from public records alone.
