@@ -29,6 +29,7 @@ mod it {
     mod shared_energy;
     mod solar;
     mod stated_energy;
+    mod two_papers;
     mod typed;
     mod utility_bill;
     mod waiting;

@@ -110,7 +110,7 @@ fn bill_fails_its_check_until_the_derived_average_price_is_signed() {
     );
     assert_eq!(failed, [SHOP]);
     assert!(verdict(&office).contains(&(DoubtCode::UnsignedChange, true)));
-    office.derive(None);
+    office.derive();
     // 3,000 kWh × 0.76 × 1.04, which the review had shown too.
     assert_eq!(office.desk().billed(SHOP, "2026-11"), "2,371.20");
     assert_eq!(reviewed.effect().rows()[0].1, "2,400.00 → 2,371.20");
@@ -126,7 +126,7 @@ fn bill_fails_its_check_until_the_meters_band_hours_match_the_changed_tariff() {
     let change = time_of_use(true)
         .action(at("2026-11-02"))
         .backdate("winter");
-    office.sign_alone(&office.desk().action(change));
+    office.submit(change);
     let sheet = "资产编号,抄表时间,总示数(kWh),尖(kWh),峰(kWh),平(kWh),谷(kWh)\n\
         MILL,2026-12-01 00:00,40000,4000,6000,12000,18000\n";
     let desk = office.desk();
@@ -137,7 +137,7 @@ fn bill_fails_its_check_until_the_meters_band_hours_match_the_changed_tariff() {
         office.oldest_draft().1.bills[0].outcome,
         CheckOutcome::Failed
     );
-    office.derive(None);
+    office.derive();
     assert_eq!(office.desk().billed(MILL, "2026-11"), "25,552.80");
     assert_eq!(
         office.oldest_draft().1.bills[0].outcome,

@@ -142,7 +142,7 @@ fn run(park: &Park) {
         clerk.enter_month(index);
         let missing = clerk
             .office
-            .at_counter(|park, records| derive::missing(park, records, None));
+            .at_counter(|park, records| derive::due(park, records));
         assert!(missing.is_empty(), "{name}: still missing: {missing:?}");
         let (draft, reconciled) = clerk.office.oldest_draft();
         assert_eq!(draft.month, month(name));

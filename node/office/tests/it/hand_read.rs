@@ -2,10 +2,7 @@
 
 mod cases;
 mod losses;
-mod papers;
 mod plant;
-mod random;
-mod spreadsheet;
 
 use wattle_defaults::park::{TARIFF, UTC_OFFSET_MINUTES};
 use wattle_formats::edition::EDITIONS;

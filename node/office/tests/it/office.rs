@@ -3,14 +3,14 @@
 //! Energy costs 0.80 CNY/kWh. The mill uses 1,000 kWh a day behind a ratio of 10, and the shop
 //! 100 kWh. All meters are read by hand.
 
+mod founding;
+
 use std::cell::OnceCell;
 use std::sync::{LazyLock, Mutex};
 
 use wattle_checks::{draft, reconciliation};
-use wattle_client::api::{ClosedMonth, Draft, Extent, Registry, WaitingRequest};
-use wattle_defaults::park::{
-    AdministrativeKeys, TARIFF, UTC_OFFSET_MINUTES, founding_rules, genesis_body,
-};
+use wattle_client::api::{ClosedMonth, Draft, Extent, RegisteredTariff, Registry, WaitingRequest};
+use wattle_defaults::park::{TARIFF, UTC_OFFSET_MINUTES};
 use wattle_formats::bill::Note;
 use wattle_formats::books::{Books, Reconciliation};
 use wattle_formats::browser::{BrowserGrant, PriceRange, browser_key_message};
@@ -19,15 +19,12 @@ use wattle_formats::edition::EDITIONS;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::Action;
 use wattle_formats::export::IndexedEntry;
-use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::SigningKey;
-use wattle_formats::nodes::NodeRecord;
-use wattle_formats::record::{Audience, Record};
-use wattle_formats::registration::{MeterId, NodeId, ParticipantId, Role};
+use wattle_formats::record::{Audience, Record, Request};
+use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
-use wattle_market::point::BuildingId;
 use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price};
 use wattle_office::checklist::Month;
@@ -38,7 +35,9 @@ use wattle_office::plan::prices::Prices;
 use wattle_office::plan::{
     DoubtCode, Plan, Refusal, approval, derive, note, shared_energy, tenants,
 };
-use wattle_office::records::{LedgerRecords, Notices, reconcile_drafts, registry_of, status_of};
+use wattle_office::records::{
+    ChangeLog, LedgerRecords, Notices, reconcile_drafts, registry_of, status_of,
+};
 use wattle_office::review::{Reviewed, review};
 use wattle_office::upload::{Kind, Parsed, readings};
 use wattle_office::{Fields, Park, Records};
@@ -49,7 +48,7 @@ use wattle_reports::offline::LoggedAccounts;
 use wattle_state::State;
 use wattle_state::billing::{MonthDraft, Rehearsal};
 use wattle_state::ledger::Ledger;
-use wattle_testkit::{Driver, Node};
+use wattle_testkit::Driver;
 use wattle_words::document::Document;
 use wattle_words::{amount, shown};
 
@@ -71,9 +70,11 @@ pub(crate) struct Office {
     driver: Driver,
     /// What a node's index and cache would hold.
     records: Vec<Record>,
+    waiting: Vec<Request>,
     locks: Vec<(LocalMonth, Ledger)>,
     /// The books, and the number of entries that they have read.
     books: (Books, usize),
+    changes: ChangeLog,
     /// Whether an office browser signs all that it may.
     pub(crate) uses_browser: bool,
 }
@@ -145,42 +146,6 @@ impl Office {
             Mutex::new(office)
         });
         PARK.lock().unwrap().clone()
-    }
-
-    /// A park with the default rules and no tenants, an hour before its first interval.
-    pub(crate) fn empty(first: DeliveryInterval, edition: u32) -> Office {
-        let [registrar, treasurer, regulator] = [1, 2, 3].map(|it| key(it).public());
-        let [transport, log, cosigner, batch, receipt] = [4, 5, 6, 7, 8].map(|it| key(it).public());
-        let id = NodeId(1);
-        let building = BuildingId(1);
-        let node = NodeRecord {
-            id,
-            building,
-            transport,
-            log,
-            cosigner,
-            batch,
-            receipt,
-        };
-        let administrative_keys = AdministrativeKeys {
-            registrar,
-            treasurer,
-            regulator,
-        };
-        let body = genesis_body("park", first, administrative_keys, vec![node]);
-        let genesis = Genesis::sign_with_rules(&body, &founding_rules(), &key(1)).unwrap();
-        let mut office = Office {
-            driver: Driver::from_genesis(&genesis, Node::new(id, [5, 6, 7].map(key))),
-            records: Vec::new(),
-            locks: Vec::new(),
-            books: Default::default(),
-            uses_browser: false,
-        };
-        office.driver.now = office.driver.now.minus_millis(3_600_000);
-        let mut setup = wattle_defaults::start::actions(&genesis, first);
-        setup.push(Action::SetEdition(edition));
-        setup.into_iter().for_each(|it| _ = office.submit(it));
-        office
     }
 
     /// The park just before October.
@@ -260,30 +225,29 @@ impl Office {
             outcome.outcome.iter().all(|it| *it == 0),
             "{action:?}: {outcome:?}"
         );
+        let entry = Entry::decode(&self.driver.leaves[outcome.leaf as usize]).unwrap();
+        self.changes.read(outcome.leaf, &entry, &self.driver.ledger);
         match action {
-            Action::Record(record) => self.records.push(record),
+            Action::Record(record) => {
+                self.waiting.extend(record.request());
+                self.records.push(record);
+            }
             Action::ApproveMonth { month } => self.locks.push((month, self.driver.ledger.clone())),
             _ => {}
         }
         outcome.leaf
     }
 
-    /// Signs a plan and what follows from it, as a computer with both office keys does.
+    /// Signs a plan, and then whatever the ledger shows to be missing, as an approval does.
     pub(crate) fn sign(&mut self, reviewed: &Reviewed) {
-        let before = self.registry();
         self.sign_alone(reviewed);
-        self.derive(Some(&before));
+        self.derive();
     }
 
     /// Signs what follows from the signed inputs.
-    pub(crate) fn derive(&mut self, before: Option<&Registry>) {
+    pub(crate) fn derive(&mut self) {
         let reviewed = self.at_counter(|park, records| {
-            review(
-                derive::plan(&derive::missing(park, records, before)),
-                park,
-                records,
-            )
-            .unwrap()
+            review(derive::plan(&derive::due(park, records)), park, records).unwrap()
         });
         assert_eq!(reviewed.doubts(), []);
         self.sign_alone(&reviewed);
@@ -421,6 +385,7 @@ impl Office {
                 let records = &mut desk.records_with_drafts();
                 let reviewed = accepted(task::check_request(&request, desk.park(), records));
                 self.sign(&reviewed);
+                self.waiting.retain(|it| *it != request);
             }
         }
     }
@@ -664,11 +629,14 @@ impl OfficeView<'_> {
     }
 
     pub(crate) fn utility_bill_form(&self, name: &str, query: &str) -> CheckedForm {
+        self.utility_bill_page(name, &submitted(query).with("reference", name))
+    }
+
+    pub(crate) fn utility_bill_page(&self, name: &str, fields: &Fields) -> CheckedForm {
         let status = status_of(self.office.driver.ledger.state(), None, Extent::default());
         let month = Month::select(Some(month(name)), &status, &self.closed, self.park());
-        let fields = submitted(query).with("reference", name);
         let records = &mut self.records_with_drafts();
-        entry::utility_bill::check(month, &status, &fields, self.park(), records)
+        entry::utility_bill::check(month, &status, fields, self.park(), records)
     }
 
     /// A reading sheet with the registers of the main meter, the mill and the shop, in kWh.
@@ -696,6 +664,15 @@ impl OfficeView<'_> {
     }
 
     pub(crate) fn approval(&self, name: &str) -> Reviewed {
+        self.review(self.plan_approval(name).0)
+    }
+
+    /// Everything that a month's approval would override.
+    pub(crate) fn warnings(&self, name: &str) -> Vec<approval::Warning> {
+        self.plan_approval(name).1
+    }
+
+    fn plan_approval(&self, name: &str) -> (Plan, Vec<approval::Warning>) {
         let state = self.office.driver.ledger.state();
         let drafts = state.clone().into_draft().months;
         let reconciled = reconcile_drafts(&self.books, (state, self.park()), &drafts);
@@ -704,13 +681,14 @@ impl OfficeView<'_> {
             edition: EDITIONS.newest(),
         };
         let draft = self.records_with_drafts().draft(month(name)).unwrap();
-        let derived = derive::missing(self.park(), &self.records(), None);
-        let requests = self.office.records.iter().filter_map(Record::request);
+        let derived = derive::due(self.park(), &self.records());
+        let requests = self.office.waiting.iter().cloned();
         let requests =
             Vec::from_iter(requests.map(|it| WaitingRequest::new(1, key(9).public(), it)));
         let unsigned = approval::Unsigned::new(&requests, &derived);
         let warnings = approval::problems(&draft, considered, unsigned, self.park());
-        self.review(approval::approve(&draft, considered, &warnings, self.park()).unwrap())
+        let plan = approval::approve(&draft, considered, &warnings, self.park());
+        (plan.unwrap(), warnings)
     }
 
     /// A closed bill, as it is reproduced from the log.
@@ -768,6 +746,10 @@ impl OfficeView<'_> {
 impl Archive for OfficeView<'_> {
     fn posted_notes(&self) -> Option<Vec<(Option<u64>, Note)>> {
         Some(self.notes.clone())
+    }
+
+    fn own_tariffs(&self) -> Option<Vec<RegisteredTariff>> {
+        Some(self.office.changes.own_tariffs())
     }
 
     fn inputs(&self, evidence: Hash) -> Option<Vec<u8>> {

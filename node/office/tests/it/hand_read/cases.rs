@@ -408,12 +408,15 @@ fn a_closing_statement_after_the_round_has_the_share_of_the_final_bill() {
     form(&mut office, "form=move-out&point=2&from=2026-09-20");
 
     let (statement, bills) = office.desk().closing_statement("shop");
-    assert_eq!(super::papers::recalculate(&bills[0].document()), Ok(()));
-    let text = statement.body().into_string();
-    assert!(
-        text.contains("Shared energy, provisional") && !text.contains("24,000.00 CNY<"),
-        "{text}"
+    assert_eq!(
+        super::super::two_papers::printed::recalculate(&bills[0].document()),
+        Ok(())
     );
+    let text = statement.body().into_string();
+    // The energy's cost appears only as the base of the share, and never as what is owed.
+    assert!(text.contains("Shared energy, provisional"), "{text}");
+    assert_eq!(text.matches("24,000.00 CNY<").count(), 1, "{text}");
+    assert!(text.contains("25,200.00 CNY<"), "{text}");
     assert_eq!(bills[0].total, i128::from(yuan("25200").0));
 
     office.advance("2026-10-02");

@@ -2,9 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use wattle_words::document::Document;
+use wattle_client::api::Registry;
+use wattle_reports::invoice::Bill;
+use wattle_words::document::{Document, Report as _};
 
-const BANDS: [&str; 4] = ["sharp peak", "peak period", "flat period", "valley period"];
+const BANDS: [&str; 5] = [
+    "sharp peak",
+    "peak period",
+    "flat period",
+    "valley period",
+    "deep valley",
+];
 
 /// The cells of each table row, and the text outside the tables.
 fn printed(document: &Document) -> (Vec<Vec<String>>, String) {
@@ -58,7 +66,11 @@ fn table<'a>(rows: &'a [Vec<String>], heading: &str) -> &'a [Vec<String>] {
 }
 
 /// The kWh that the registers give the tenant's purchases: in total, and in each band.
-fn purchases_by_registers(rows: &[Vec<String>]) -> Result<(f64, BTreeMap<&str, f64>), String> {
+/// Only a bill that follows an estimate may differ from its registers.
+fn purchases_by_registers(
+    rows: &[Vec<String>],
+    is_estimated: bool,
+) -> Result<(f64, BTreeMap<&str, f64>), String> {
     let mut total = 0.0;
     let mut bands = BTreeMap::new();
     let mut is_purchase = false;
@@ -78,6 +90,8 @@ fn purchases_by_registers(rows: &[Vec<String>]) -> Result<(f64, BTreeMap<&str, f
             Some(band) if BANDS.contains(&band) => {
                 *bands.entry(band).or_default() += kwh * f64::from(is_purchase)
             }
+            Some("adjustment to the period") if is_estimated => total += kwh,
+            Some("billed") if is_estimated => {}
             Some(_) => return Err(format!("nothing explains {row:?}")),
             None => {
                 is_purchase = !["export", "generation"]
@@ -90,8 +104,47 @@ fn purchases_by_registers(rows: &[Vec<String>]) -> Result<(f64, BTreeMap<&str, f
     Ok((total, bands))
 }
 
+/// The same for a bill, whose lines must also have the quantities and prices that a phone shows.
+pub(crate) fn recalculate_bill(bill: &Bill, registry: &Registry) -> Result<(), String> {
+    let document = bill.document();
+    recalculate(&document)?;
+
+    let (rows, _) = printed(&document);
+    for (line, row) in bill.lines(registry).iter().zip(table(&rows, "Charges")) {
+        let mut on_paper = numbers(&format!("{} {}", row[1], row[2]).replace('/', " "));
+        let mut on_phone = numbers(&line.formula.replace('/', " "));
+        on_paper.sort_by(f64::total_cmp);
+        on_phone.sort_by(f64::total_cmp);
+        if on_paper != on_phone {
+            return Err(format!("{row:?} is {} on a phone", line.formula));
+        }
+    }
+    Ok(())
+}
+
+/// A line's quantity times its price, and how far the rounding of that price can move it.
+fn product(row: &[String]) -> Option<(f64, f64)> {
+    let (mut quantity, mut price) = number(&row[1]).zip(number(&row[2]))?;
+    if let Some((_, days)) = row[1].split_once(" × ") {
+        let days = numbers(&days.replace('/', " "));
+        quantity *= days[0] / days[1];
+    }
+
+    let digits = row[2]
+        .trim_end_matches([' ', '%'])
+        .rsplit('.')
+        .next()?
+        .len();
+    let mut rounding = 0.1_f64.powi(digits as i32) * f64::from(row[2].starts_with('≈'));
+    if row[2].ends_with('%') {
+        price /= 100.0;
+        rounding /= 100.0;
+    }
+    Some(((quantity * price).abs(), (quantity * rounding).abs()))
+}
+
 /// The first printed figure that does not follow from the others.
-pub(super) fn recalculate(document: &Document) -> Result<(), String> {
+pub(crate) fn recalculate(document: &Document) -> Result<(), String> {
     let (rows, text) = printed(document);
     let charges = table(&rows, "Charges");
     let end = charges
@@ -113,17 +166,30 @@ pub(super) fn recalculate(document: &Document) -> Result<(), String> {
         lines.iter().map(amount).sum(),
         0.001,
     )?;
-    for row in lines.iter().filter(|it| !it[2].starts_with('≈')) {
-        if let Some((quantity, price)) = number(&row[1]).zip(number(&row[2])) {
-            agree(&row[0], amount(row).abs(), (quantity * price).abs(), 0.011)?;
+    let is_note = charges[end][0] == "Total";
+    for row in lines {
+        match product(row) {
+            Some((product, rounding)) => {
+                agree(&row[0], amount(row).abs(), product, 0.021 + rounding)?;
+            }
+            // A note's share is the difference of two products, which its formula gives.
+            None if is_note => {}
+            None => return Err(format!("{row:?} has no quantity or price")),
         }
     }
 
     let grid = Vec::from_iter(lines.iter().filter(|it| it[0].starts_with("Grid energy")));
     let quantity = |row: &&Vec<String>| number(&row[1]).unwrap();
-    let is_note = charges[end][0] == "Total";
     if !is_note {
-        let (total, bands) = purchases_by_registers(&rows)?;
+        let (total, mut bands) = purchases_by_registers(&rows, text.contains("estimate"))?;
+
+        // A band that only the next month has is billed in the nearest.
+        for (band, nearest) in [(BANDS[0], BANDS[1]), (BANDS[4], BANDS[3])] {
+            if grid.iter().all(|it| !it[0].contains(band)) {
+                let moved = bands.remove(band).filter(|kwh| *kwh != 0.0);
+                moved.inspect(|kwh| *bands.entry(nearest).or_default() += kwh);
+            }
+        }
         agree("kWh", grid.iter().map(quantity).sum(), total, 0.002)?;
         for (band, kwh) in bands {
             let label = format!("Grid energy, {band}");
@@ -147,13 +213,22 @@ pub(super) fn recalculate(document: &Document) -> Result<(), String> {
         let it = sentence(&text, "the corrected grid energy of").ok_or("no formula")?;
         it[0] * it[1] / 100.0 - it[2]
     } else if let Some(it) = sentence(&text, "Sharing rate:") {
-        let rate = (it[0] + it[1]) / it[2];
-        agree("rate", it[3], (rate * 1e4).floor() / 100.0, 0.001)?;
-        cost * it[3] / 100.0
+        let [shared @ .., basis, percent] = &it[..] else {
+            return Err("no sharing rate".to_owned());
+        };
+        let rate = shared.iter().sum::<f64>() / basis;
+        agree("rate", *percent, (rate * 1e4).floor() / 100.0, 0.001)?;
+        cost * percent / 100.0
     } else {
         let it = sentence(&text, "The shared energy is provisional:").ok_or("no formula")?;
         agree("cost", it[0], cost, 0.001)?;
         cost * it[1] / 100.0
     };
     agree("share", share, calculated, 0.021)
+}
+
+/// A bill's tables, for the message of a failure.
+pub(super) fn text(bill: &Bill) -> String {
+    let (rows, _) = printed(&bill.document());
+    Vec::from_iter(rows.iter().map(|row| row.join(" | "))).join("\n")
 }
