@@ -5,6 +5,8 @@ mod later;
 mod layouts;
 mod roles;
 
+mod reading_day;
+
 use std::sync::{LazyLock, Mutex};
 
 use wattle_checks::draft;
@@ -35,8 +37,8 @@ pub(crate) fn park() -> Office {
 #[derive(Debug, Default)]
 pub(crate) struct Uploaded {
     /// The questions, doubts and rows that needed the clerk's attention.
-    raised: Vec<String>,
-    notes: Vec<String>,
+    pub(crate) raised: Vec<String>,
+    pub(crate) notes: Vec<String>,
     missing: usize,
     signatures: usize,
     /// The steps that waited for the terminal.
@@ -235,6 +237,19 @@ fn tenant_with_several_meters_gets_one_bill_and_rent_is_not_compared() {
         2,
         "one for each price"
     );
+}
+
+#[test]
+fn current_register_of_a_band_is_not_taken_for_rent() {
+    let file = "October 2026\nTenant,Previous peak,Current peak,Previous valley,Current valley\n\
+        mill,100,700,100,500\n";
+    let mut office = park();
+    let [table, _] = super::bills::two_band_prices([1.10, 0.30], 0.0);
+    office.submit(table.action(at("2026-10-01")).backdate("the table"));
+
+    let uploaded = office.upload_sheet(file, &["date=2026-10-31"]);
+    assert_eq!(uploaded.raised, [""; 0]);
+    assert_eq!(office.bills("2026-10"), ["mill 780.00"]);
 }
 
 #[test]

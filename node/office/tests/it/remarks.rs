@@ -5,9 +5,10 @@ use wattle_formats::record::{Audience, Record};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::grid_bill::GridTerms;
 use wattle_market::resale::BillingTerms;
+use wattle_market::settlement::ParkTerms;
 
 use super::approval::{park_of, read};
-use super::office::{MILL, Office, SHOP, at, uniform};
+use super::office::{MILL, Office, SHOP, at, price, uniform};
 
 fn remarks(office: &Office, id: ParticipantId) -> String {
     office.desk().bill(id, "2026-11").remarks().join("\n")
@@ -104,4 +105,38 @@ fn tariff_correction_is_noted_only_on_the_bills_of_tenants_on_that_tariff() {
     office.close("2026-11");
     assert!(remarks(&office, MILL).contains("typo"));
     assert!(!remarks(&office, SHOP).contains("typo"));
+}
+
+#[test]
+fn draft_says_which_prices_nobody_has_stated() {
+    let shanghai = wattle_defaults::province::Province::named("shanghai").unwrap();
+    let mut office = Office::moved_in(shanghai, at("2031-03-01"));
+    let list = "participant,building,connection,generation,meter,asset,register (kWh),mode,profile\n\
+        mill,1,100kW,20kW,load,K1,10,periodic,flat\nmill,1,,,generation,K2,10,periodic,daylight\n";
+    office.import_list(list, "from=2031-03-01T00:00");
+    office.advance("2031-04-02");
+    office.replace_readings(
+        "资产编号,抄表时间,总示数(kWh)\nK1,2031-04-01,1010\nK2,2031-04-01,2010\n",
+    );
+
+    let said = |office: &Office| {
+        let (_, bills) = office.desk().closing_statement("mill");
+        let text = bills[0].remarks().join(" ");
+        [
+            "These prices are Wattle's defaults",
+            "The feed-in price is Wattle's default",
+        ]
+        .map(|remark| text.contains(remark))
+    };
+    assert_eq!(said(&office), [true, true]);
+
+    let from = at("2031-03-01");
+    let terms = ParkTerms {
+        feed_in: price("0.30"),
+        export: price("0.20"),
+        wheeling: price("0.05"),
+    };
+    office.submit(uniform("0.80").action(from).backdate("the lease"));
+    office.submit(Action::SetTerms { from, terms }.backdate("the contract"));
+    assert_eq!(said(&office), [false, false]);
 }

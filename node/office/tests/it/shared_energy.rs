@@ -65,7 +65,7 @@ fn bills_and_public_notice_itemize_the_shared_energy() {
     let desk = office.desk();
     let bill = text(&desk.bill(SHOP, "2026-10").document());
     for part in [
-        "Shared energy 248.000 kWh ≈0.8000 198.40",
+        "Shared energy 2,480.00 CNY 8.00 % 198.40",
         "(common areas 1,705.000 kWh + losses 1,023.000 kWh)",
         "÷ all other use 34,100.000 kWh = 8.00 %",
         "3,100.000 kWh from the grid × 8.00 % = 248.000 kWh",

@@ -3,6 +3,9 @@
 //! In October, the mill uses 6,000 kWh at the peak and 4,000 in the valley, and the shop 1,500 and
 //! 500. The main meter counts 12,240 kWh, so 240 are lost.
 
+mod choices;
+mod hours;
+
 use wattle_formats::books::{CheckCode, OverchargeAnswer, OverchargeObstacle};
 use wattle_formats::edition::EDITIONS;
 use wattle_market::units::WattHours;
@@ -92,12 +95,8 @@ fn capacity_is_divided_by_kva_and_the_roof_takes_no_share() {
     );
     let mut office = park(roof);
     let reviewed = office.desk().utility_bill("2026-10", &query);
-    assert!(
-        reviewed
-            .notes()
-            .iter()
-            .any(|it| it == "The landlord bears 1,315.00 CNY of the capacity charge.")
-    );
+    assert!(reviewed.notes().iter().any(|it| it
+        == "The landlord bears 1,315.00 CNY of that charge, for the kVA that no tenant pays."));
 
     office.sign(&reviewed);
     assert_eq!(office.bills("2026-10"), ["mill 11,560.00", "shop 2,590.00"]);
@@ -194,6 +193,46 @@ fn utilitys_export_replaces_an_export_register_that_did_not_advance() {
     let reconciled = office.oldest_draft().1;
     assert_eq!(reconciled.energy.exported, Some(WattHours(240_000)));
     assert_eq!(office.bills("2026-10")[0], "mill 6,615.00");
+}
+
+#[test]
+fn fee_can_pass_on_a_demand_charge() {
+    // The utility charges 50 kW at 40 CNY, and the fees are 1,600 and 400 CNY.
+    let sheet = SHEET
+        .replace("容量(kVA)", "固定费用")
+        .replace("K1,200", "K1,1600")
+        .replace("K2,50", "K2,400");
+    let mut office = super::billing_sheet::park();
+    let [table, _] = two_band_prices([0.65, 0.60], 0.0);
+    office.submit(table.action(at("2026-10-01")).backdate("the table"));
+    office.upload_sheet(&sheet, &["column:固定费用=fee"]);
+    let query = format!("{LINES}&purchases=9726.50&demand=50&basic_price=40");
+    office.enter_utility_bill("2026-10", &query);
+
+    assert_eq!(office.bills("2026-10"), ["mill 7,900.00", "shop 1,675.00"]);
+    let verdict = office.oldest_draft().1.overcharge.unwrap();
+    assert_ne!(verdict.answer, OverchargeAnswer::Excess);
+}
+
+#[test]
+fn peak_energy_that_the_utility_never_supplied_gets_no_weight() {
+    let answer = |tenant: &str| {
+        let sheet = format!(
+            "2026年10月电费表\n租户,表号,上月峰,上月谷,本月峰,本月谷\nmill,K1,0,0,{tenant}\n\
+             园区总表,K0,0,0,3000,9000\n"
+        );
+        let mut office = super::billing_sheet::park();
+        let [table, _] = two_band_prices([1.10, 0.30], 0.0);
+        office.submit(table.action(at("2026-10-01")).backdate("the table"));
+        office.upload_sheet(&sheet, &[]);
+        let bill = "choices=1&hours=valley 20:00-8:00, peak 8:00-20:00&peak_kwh=3000&\
+            peak_price=1.10&valley_kwh=9000&valley_price=0.30&purchases=6000";
+        office.enter_utility_bill("2026-10", bill);
+        office.oldest_draft().1.overcharge.unwrap().answer
+    };
+
+    assert_eq!(answer("3000,9000"), OverchargeAnswer::NoneFound);
+    assert_eq!(answer("9000,3000"), OverchargeAnswer::Excess);
 }
 
 #[test]

@@ -1,0 +1,62 @@
+//! The first sheet's date becomes the reading day, unless it is at the month's turn.
+
+use wattle_office::Records as _;
+use wattle_office::plan::reading_rule::RuleChange;
+
+use super::super::office::{Office, at, yuan};
+use super::park;
+
+fn sheet(date: &str, [previous, current]: [u32; 2]) -> String {
+    format!("租户,表号,抄表日期,上月读数,本月读数\nmill,K1,{date},{previous},{current}\n")
+}
+
+fn reading_day(office: &Office) -> u8 {
+    let rule = office.at_counter(|park, _| park.registry.reading_rule(at("2026-11-15")));
+    rule.map_or(1, |it| it.day)
+}
+
+fn set_reading_day(office: &mut Office, day: u8) {
+    let mut change = RuleChange::default();
+    change.day = Some(day);
+    let rules = office.at_counter(|park, records| change.rules(&records.billing().unwrap(), park));
+    for rule in rules.unwrap() {
+        office.submit(rule.action());
+    }
+}
+
+#[test]
+fn first_sheet_sets_the_reading_day_except_at_the_turn_of_the_month() {
+    for (date, day) in [
+        ("2026-10-20", 20),
+        ("2026-10-25", 25),
+        ("2026-10-28", 28),
+        ("2026-10-31", 1),
+        ("2026-11-02", 1),
+    ] {
+        let mut office = park();
+        set_reading_day(&mut office, 1);
+        office.upload_sheet(&sheet(date, [0, 1_000]), &[]);
+        assert_eq!(reading_day(&office), day, "{date}");
+    }
+}
+
+#[test]
+fn park_with_the_wrong_day_is_told_a_remedy_that_gives_the_bills_of_its_sheet() {
+    let mut office = park();
+    set_reading_day(&mut office, 1);
+    office.upload_sheet(&sheet("2026-10-31", [0, 1_000]), &[]);
+    office.close("2026-10");
+    office.advance("2026-12-02");
+
+    let uploaded = office.upload_sheet(&sheet("2026-11-20", [1_000, 1_700]), &[]);
+    let remedy = "wattle registrar start --reading-day 20";
+    assert!(
+        uploaded.notes.iter().any(|it| it.contains(remedy)),
+        "{uploaded:?}"
+    );
+
+    set_reading_day(&mut office, 20);
+    let (draft, _) = office.oldest_draft();
+    let total = draft.bills.values().map(|bill| bill.total).max();
+    assert_eq!(total, Some(yuan("560")));
+}
