@@ -107,7 +107,8 @@ test("the common area and the losses are shared in proportion to use", async () 
 
 test("the bill prints the share, and the notice names no tenant", async () => {
   await visit("/bills/download?file=bills.html&month=2026-11");
-  assert.match(await page.textContent("body"), /公摊电量240\.000 kWh.*200\.000 kWh.*8\.00\s%/s);
+  const bills = await page.textContent("body");
+  assert.match(bills, /公摊电量2,400\.00 元8\.00\s%.*200\.000 kWh.*240\.000 kWh/s);
   await photograph("sharing-bills");
   await visit("/bills");
   await page.click("a[href*=notice]");

@@ -169,7 +169,7 @@ test("with the utility's bill, all eight bills match the sheet", async (context)
 test("a later month with a new tenant and a missing row takes five pages", async (context) => {
   const january = papers("2027-01");
   const lines = january.sheet.filter((it) => !it.includes("顺达汽修"));
-  lines.splice(-1, 0, "12,门面103,便利店,420200318820,1,0,,,,,310,,,,,310,,0.95,294.50");
+  lines.splice(-1, 0, "12,门面103,便利店,420200318820,1,0,,,,,310,,,,,310,10,0.95,294.50");
   await sleep(30);
   await page.goto(`${url}/office`);
   await page.waitForSelector("#warnings");
