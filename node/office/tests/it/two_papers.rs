@@ -42,16 +42,14 @@ fn correct_papers_give_the_previewed_and_true_bills_in_every_region() {
     assert_eq!(failed, [0_u64; 0], "these seeds failed");
 }
 
-/// Every region once, with first months that follow the gate's seed.
+/// Every region once. `.ci/night` runs the other months.
 fn seeds() -> std::ops::Range<u64> {
     if let Ok(chosen) = std::env::var("WATTLE_PAPER_SEEDS") {
         let (first, end) = chosen.split_once("..").expect("FIRST..END");
         return first.parse().unwrap()..end.parse().unwrap();
     }
 
-    let gate: u64 = std::env::var("WATTLE_SEED").map_or(0, |it| it.parse().unwrap());
-    let first = gate % 12 * REGIONS;
-    wattle_testkit::campaign::seeds(first..first + REGIONS)
+    wattle_testkit::campaign::seeds(0..REGIONS)
 }
 
 fn run(seed: u64) {
