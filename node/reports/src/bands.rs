@@ -15,6 +15,8 @@ use wattle_words::moment;
 
 const VALLEY: u8 = 3;
 const DEEP_VALLEY: u8 = 4;
+/// A sharp peak or deep valley that a month does not have is billed as its neighbor.
+pub(crate) const NEAREST: [(u8, u8); 2] = [(0, 1), (DEEP_VALLEY, VALLEY)];
 /// 03:00, which is a valley hour in most provinces.
 const NIGHT: usize = 12;
 
@@ -87,7 +89,8 @@ impl<'a> Bands<'a> {
             .collect()
     }
 
-    /// The band of each price in a month, except for a price that several bands have.
+    /// The band of each price in a month. A sharp peak or deep valley at its neighbor's price counts
+    /// as that neighbor, and any other price that several bands have is left out.
     pub fn by_price(self, month: LocalMonth) -> Option<BTreeMap<Price, u8>> {
         let mut pairs = BTreeSet::new();
         for kind in DayKind::ALL {
@@ -97,6 +100,11 @@ impl<'a> Bands<'a> {
                     .zip(self.day(month, kind)?),
             );
         }
+        for (band, nearest) in NEAREST {
+            let all = pairs.clone();
+            pairs.retain(|(price, own)| *own != band || !all.contains(&(*price, nearest)));
+        }
+
         let pairs = Vec::from_iter(pairs);
         let unique = pairs
             .chunk_by(|a, b| a.0 == b.0)

@@ -79,11 +79,16 @@ impl Bill {
             }
         }
 
-        for item in self
-            .items
-            .iter()
-            .filter(|it| it.kind == LineKind::GridEnergy)
-        {
+        let items = self.items.iter();
+        let grid = Vec::from_iter(items.filter(|it| it.kind == LineKind::GridEnergy));
+        for (band, nearest) in bands::NEAREST {
+            if grid.iter().all(|it| it.band != Some(band)) {
+                let moved = bands.remove(&band).unwrap_or_default();
+                *bands.entry(nearest).or_default() += moved;
+            }
+        }
+
+        for item in grid {
             *bands.get_mut(&item.band?)? -= item.energy;
         }
         bands.retain(|_, energy| *energy != 0);
