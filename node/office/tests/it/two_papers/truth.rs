@@ -1,21 +1,23 @@
 //! A random hand-read park with its meters, its utility's bills and its office's choices. Only the
-//! regions' hours come from Wattle.
+//! regions' hours and the holidays come from Wattle.
 //!
 //! Days are counted from the first of the park's first month, and months from that month.
 
 use std::ops::Range;
 
-use jiff::civil::{Date, Weekday, date};
+use jiff::civil::{Date, date};
 use jiff::{Span, ToSpan as _};
 use wattle_client::api::RegisteredTariff;
 use wattle_defaults::province::{self, Province};
 use wattle_formats::metering::FLAT_BAND;
 use wattle_formats::registration::TariffId;
+use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
 use wattle_reports::bands;
 
 use super::super::bills::Random;
+use super::super::office::at;
 
 pub(super) const MONTHS: usize = 4;
 pub(super) const REGIONS: u64 = 32;
@@ -105,8 +107,9 @@ pub(super) struct Truth {
     pub(super) province: &'static Province,
     pub(super) story: Story,
     pub(super) meters: Vec<Meter>,
-    /// The band of each quarter-hour in each calendar month, on workdays and on weekends.
-    hours: Vec<[Vec<u8>; 2]>,
+    /// The band of each quarter-hour in each calendar month, on each kind of day.
+    hours: Vec<[Vec<u8>; 4]>,
+    calendars: Vec<Calendar>,
     activity: Vec<i64>,
 }
 
@@ -130,6 +133,10 @@ impl Truth {
         let mut truth = Truth {
             province,
             hours: hours(province, random),
+            calendars: province
+                .table()
+                .map(|table| table.calendars())
+                .unwrap_or_default(),
             activity: Vec::from_iter((0..200).map(|_| random.between(9, 11) as i64)),
             story: Story::draw(first, province, random),
             meters: Vec::new(),
@@ -181,14 +188,11 @@ impl Truth {
         for day in days {
             // Nobody knows the prices of a band that ended before the park's first month.
             let month = self.story.date(day.max(0)).month() as usize;
-            let weekday = self.story.date(day).weekday();
-            let is_weekend = matches!(weekday, Weekday::Saturday | Weekday::Sunday);
+            let midnight = at(&self.story.date(day).to_string());
+            let kind = DayKind::among(midnight, 8 * 60, &self.calendars);
 
             let mut own = [0; 5];
-            for (quarter, band) in self.hours[month - 1][usize::from(is_weekend)]
-                .iter()
-                .enumerate()
-            {
+            for (quarter, band) in self.hours[month - 1][kind as usize].iter().enumerate() {
                 own[usize::from(*band)] += self.watt_hours(meter, day, quarter / 4);
             }
             for (sum, energy) in advances.iter_mut().zip(own) {
@@ -356,7 +360,7 @@ impl Choices {
     }
 }
 
-fn hours(province: &Province, random: &mut Random) -> Vec<[Vec<u8>; 2]> {
+fn hours(province: &Province, random: &mut Random) -> Vec<[Vec<u8>; 4]> {
     if let Some(table) = province.table() {
         let tariff = RegisteredTariff {
             id: TariffId(1),
@@ -375,7 +379,7 @@ fn hours(province: &Province, random: &mut Random) -> Vec<[Vec<u8>; 2]> {
             own.map_or(FLAT_BAND, |it| it.band)
         };
         let day = |month, kind| Vec::from_iter((0..96).map(|quarter| band(month, kind, quarter)));
-        return Vec::from_iter((0..12).map(|month| [day(month, 0), day(month, 1)]));
+        return Vec::from_iter((0..12).map(|month| [0, 1, 2, 3].map(|kind| day(month, kind))));
     }
 
     let [usual, summer] = [false, true].map(|has_sharp| random_day(has_sharp, random));
@@ -385,7 +389,7 @@ fn hours(province: &Province, random: &mut Random) -> Vec<[Vec<u8>; 2]> {
             None if matches!(month, 1 | 7 | 8) => &summer,
             None => &usual,
         };
-        [own.to_vec(), own.to_vec()]
+        DayKind::ALL.map(|_| own.to_vec())
     }))
 }
 
