@@ -89,8 +89,8 @@ impl<'a> Bands<'a> {
             .collect()
     }
 
-    /// The band of each price in a month. A sharp peak or deep valley at its neighbor's price counts
-    /// as that neighbor, and any other price that several bands have is left out.
+    /// The band of each price in a month. A sharp peak or deep valley at its neighbor's price
+    /// counts as that neighbor, and any other price that several bands have is left out.
     pub fn by_price(self, month: LocalMonth) -> Option<BTreeMap<Price, u8>> {
         let mut pairs = BTreeSet::new();
         for kind in DayKind::ALL {
