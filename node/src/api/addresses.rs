@@ -1,14 +1,14 @@
 //! Serves the members' addresses, and works out this node's own.
 
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, SocketAddr};
 
 use axum::Json;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use wattle_client::api::{Addresses, NodeAddress};
 use wattle_client::is_host_and_port;
-use wattle_client::roster::{self, host, host_and_port, is_own_address};
+use wattle_client::roster::{self, host, host_and_port, is_own_address, source_toward};
 use wattle_formats::nodes::{NodeRecord, NodeStanding};
 
 use super::access::{AuthenticatedReader, check_registrar};
@@ -139,16 +139,4 @@ fn routed(api: &Api, members: &[NodeRecord]) -> Option<IpAddr> {
     others
         .filter_map(|it| api.network.addresses().get(it.id).p2p?.parse().ok())
         .find_map(source_toward)
-}
-
-/// This machine's address on the route to a peer. Connecting a UDP socket sends nothing.
-fn source_toward(peer: SocketAddr) -> Option<IpAddr> {
-    let any: IpAddr = if peer.is_ipv4() {
-        Ipv4Addr::UNSPECIFIED.into()
-    } else {
-        Ipv6Addr::UNSPECIFIED.into()
-    };
-    let socket = UdpSocket::bind((any, 0)).ok()?;
-    socket.connect(peer).ok()?;
-    Some(socket.local_addr().ok()?.ip())
 }
