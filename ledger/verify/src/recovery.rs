@@ -47,6 +47,8 @@ pub struct Lineage {
     /// Each node with the entry that added it.
     nodes: Vec<(u64, NodeRecord)>,
     voters: Vec<NodeId>,
+    /// The sets of voters that came before those.
+    former_voters: Vec<Vec<NodeId>>,
     restores: Vec<Recovered>,
 }
 
@@ -79,26 +81,40 @@ impl Lineage {
         let added = |id| members.registered().get(&id).map_or(0, |row| row.leaf);
         let records = opening.state().registry.recovery().records();
         let mut lineage = Lineage {
-            genesis: opening.genesis().clone(),
             nodes: members
                 .records()
                 .map(|node| (added(node.id), node.clone()))
                 .collect(),
-            voters: members.membership().voters,
             restores: records.filter_map(Recovered::of).collect(),
+            ..Lineage::found(opening.genesis())
         };
+        lineage.replace_voters(members.membership().voters);
+
         for entry in Entries::open_partial(source)?.starting_at(opening.size()) {
             let entry = entry?;
-            lineage.take(entry.index, entry.entry);
+            lineage.take(entry.index, &entry.entry);
         }
         Ok(lineage)
     }
 
-    fn take(&mut self, index: u64, entry: Entry) {
+    /// A new park's, whose founding nodes all vote.
+    pub(crate) fn found(genesis: &Genesis) -> Lineage {
+        let founders = &genesis.body().nodes;
+        Lineage {
+            genesis: genesis.clone(),
+            nodes: founders.iter().map(|node| (0, node.clone())).collect(),
+            voters: founders.iter().map(|node| node.id).collect(),
+            former_voters: Vec::new(),
+            restores: Vec::new(),
+        }
+    }
+
+    /// Applies the next entry of an export or a view.
+    pub(crate) fn take(&mut self, index: u64, entry: &Entry) {
         match entry {
-            Entry::Voters { voters, .. } => self.voters = voters,
-            Entry::Event { signed, outcome } if outcome == [0] => {
-                if let Ok(event) = SignedEvent::parse(&signed)
+            Entry::Voters { voters, .. } => self.replace_voters(voters.clone()),
+            Entry::Event { signed, outcome } if *outcome == [0] => {
+                if let Ok(event) = SignedEvent::parse(signed)
                     && let Action::RegisterNode(node) = &event.body().action
                 {
                     self.nodes.push((index, node.clone()));
@@ -110,7 +126,7 @@ impl Lineage {
                     .restore()
                     .filter(|restore| restore.size == index)
                 {
-                    self.voters = restore.voters.iter().map(|node| node.id).collect();
+                    self.replace_voters(restore.voters.iter().map(|node| node.id).collect());
                     self.nodes
                         .extend(restore.voters.iter().map(|node| (index, node.clone())));
                     self.restores.push(Recovered::new(request.id(), restore));
@@ -118,6 +134,20 @@ impl Lineage {
             }
             _ => {}
         }
+    }
+
+    fn replace_voters(&mut self, voters: Vec<NodeId>) {
+        if voters != self.voters {
+            let former = std::mem::replace(&mut self.voters, voters);
+            self.former_voters.push(former);
+        }
+    }
+
+    /// Whether a quorum of the voters of any one time has signed a checkpoint.
+    pub fn has_sealed(&self, note: &Note) -> bool {
+        let all = self.former_voters.iter().chain([&self.voters]);
+        let mut policies = all.filter_map(|voters| self.policy_of_voters(voters));
+        policies.any(|policy| policy.evaluate(note).satisfied)
     }
 
     /// Whether the export has a restore.
@@ -133,10 +163,12 @@ impl Lineage {
     /// The policy of the last voters. Their authority derives from the genesis alone, so this
     /// suits an operator's own backup, but not a regulator.
     pub fn policy(&self) -> Option<Policy> {
-        let nodes = self
-            .nodes
-            .iter()
-            .filter(|(_, node)| self.voters.contains(&node.id));
+        self.policy_of_voters(&self.voters)
+    }
+
+    fn policy_of_voters(&self, voters: &[NodeId]) -> Option<Policy> {
+        let nodes = self.nodes.iter();
+        let nodes = nodes.filter(|(_, node)| voters.contains(&node.id));
         self.policy_of(&nodes.map(|(_, node)| node.clone()).collect::<Vec<_>>())
     }
 

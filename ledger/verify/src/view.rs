@@ -6,6 +6,9 @@
 //! settlements are consistent. The replay, and everything else that depends on other participants'
 //! leaves, is reported as not checked. Omitted trailing events cannot be detected, so each key's
 //! last sequence number is reported for the participant to compare.
+//!
+//! A view has every change of the park's nodes, so it knows their keys. Only the policy's keys
+//! count toward the quorum.
 
 mod hashes;
 mod own;
@@ -17,6 +20,7 @@ use crate::authors::Authors;
 use crate::claim::{Claim, Findings, Report, Status};
 use crate::parallel::{self, Checker};
 use crate::reason::{Reason, reason};
+use crate::recovery::Lineage;
 use crate::replay::Leaf;
 use crate::summary::Summary;
 use crate::{is_covered, judge_signatures, judge_unknown_lines, read_checkpoint};
@@ -32,6 +36,7 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::holders::Holders;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::log::checkpoint::Checkpoint;
+use wattle_formats::log::note::Note;
 use wattle_formats::log::policy::Policy;
 use wattle_formats::log::tiles::{TileKind, TilePath};
 use wattle_formats::log::tree::leaf_hash;
@@ -87,6 +92,16 @@ impl ViewReport {
                     Status::Failed => false,
                     Status::NotChecked => beyond.contains(&finding.claim),
                 })
+    }
+
+    /// Whether nothing failed, but the view was sealed by other voters than the policy names. It
+    /// then proves nothing, and its reader needs the current policy.
+    pub fn needs_other_policy(&self) -> bool {
+        let claims = || self.report.claims.iter();
+        claims().all(|finding| finding.status != Status::Failed)
+            && claims().any(|finding| {
+                finding.claim == Claim::Quorum.name() && finding.status == Status::NotChecked
+            })
     }
 }
 
@@ -145,16 +160,32 @@ pub fn verify_view(
     };
     match (read_checkpoint(source, &mut findings), header) {
         (Some((note, checkpoint)), Some(header)) => {
-            let verdict = policy.evaluate(&note);
-            judge_signatures(&verdict, policy, &mut findings);
-            let genesis = read_leaves(
+            let lineage = read_leaves(
                 (source, &checkpoint, header),
                 progress,
                 &mut findings,
                 &mut view,
             );
-            let own: Vec<Policy> = genesis.iter().map(Genesis::policy).collect();
-            judge_unknown_lines(&verdict, &own, &mut findings);
+
+            let verdict = policy.evaluate(&note);
+            let founders = lineage.as_ref().map(|lineage| lineage.genesis().policy());
+            let voters = lineage.as_ref().and_then(Lineage::policy);
+            let is_outdated = !verdict.satisfied
+                && verdict.bad.is_empty()
+                && voters
+                    .as_ref()
+                    .is_some_and(|voters| is_sealed_by_others(&note, voters, policy));
+            if is_outdated {
+                let reason = "the trust policy names other voting nodes than those that signed";
+                findings.stop(&[Claim::LogSignatures, Claim::Quorum], reason);
+            } else {
+                judge_signatures(&verdict, policy, &mut findings);
+            }
+
+            if findings.newer.is_none() {
+                let own = Vec::from_iter(founders.into_iter().chain(voters));
+                judge_unknown_lines(&verdict, &own, &mut findings);
+            }
             list_uncovered(source, checkpoint.size(), header, &mut findings);
             view.report.origin = Some(checkpoint.origin().to_owned());
             view.report.size = checkpoint.size();
@@ -169,6 +200,20 @@ pub fn verify_view(
     view
 }
 
+/// Whether a view's last voters have sealed it, and the policy is for other nodes of that park.
+fn is_sealed_by_others(note: &Note, voters: &Policy, policy: &Policy) -> bool {
+    let is_voter = |key| voters.logs().iter().any(|log| log.key == key);
+    let has_same_nodes = policy.logs().len() == voters.logs().len()
+        && policy.logs().iter().all(|log| is_voter(log.key.clone()));
+    let origin = voters.logs().first().map(|log| log.key.name());
+    let is_same_park = policy
+        .logs()
+        .iter()
+        .any(|log| Some(log.key.name()) == origin);
+
+    is_same_park && !has_same_nodes && voters.evaluate(note).satisfied
+}
+
 type Input<'a> = (&'a dyn Source, &'a Checkpoint, Header);
 
 fn read_leaves(
@@ -176,8 +221,8 @@ fn read_leaves(
     progress: &mut dyn FnMut(Progress),
     findings: &mut Findings,
     view: &mut ViewReport,
-) -> Option<Genesis> {
-    let (genesis, holders) = match found((source, checkpoint, header)) {
+) -> Option<Lineage> {
+    let (lineage, holders) = match found((source, checkpoint, header)) {
         Ok(founded) => founded,
         Err(unread) => {
             match unread {
@@ -196,9 +241,9 @@ fn read_leaves(
             holders: &holders,
             checker,
             findings,
-            authors: Authors::found(&genesis),
+            authors: Authors::found(lineage.genesis()),
             own: OwnChecks::new(header.participant),
-            summary: Summary::found(&genesis),
+            summary: Summary::found(lineage.genesis()),
             keys: Map::new(),
             participant: header.participant,
         };
@@ -217,7 +262,7 @@ fn read_leaves(
     view.report.summary = summary;
     view.keys = keys.into_values().collect();
     view.trades = legs;
-    Some(genesis)
+    Some(lineage)
 }
 
 /// Why the leaves of a view cannot be read.
@@ -233,9 +278,9 @@ impl From<ViewFormatError> for ViewReadError {
     }
 }
 
-/// Reads the genesis and the key owners from the view. On success, every leaf is known to decode.
-fn found((source, checkpoint, header): Input<'_>) -> Result<(Genesis, Holders), ViewReadError> {
-    let mut founded: Option<(Genesis, Holders)> = None;
+/// Reads the nodes and the key owners from the view. On success, every leaf is known to decode.
+fn found((source, checkpoint, header): Input<'_>) -> Result<(Lineage, Holders), ViewReadError> {
+    let mut founded: Option<(Lineage, Holders)> = None;
     for leaf in Parts::new(source, header) {
         let (index, bytes) = leaf?;
         let malformed = |reason: Reason| ViewFormatError {
@@ -259,7 +304,10 @@ fn found((source, checkpoint, header): Input<'_>) -> Result<(Genesis, Holders), 
             (Some(_), Entry::Genesis(_)) => {
                 return Err(malformed("duplicate genesis record".into()).into());
             }
-            (Some((_, holders)), entry) => holders.gather(entry),
+            (Some((lineage, holders)), entry) => {
+                lineage.take(index, entry);
+                holders.gather(entry);
+            }
             (None, Entry::Genesis(signed)) if index == 0 => {
                 let genesis = Genesis::parse(signed)
                     .map_err(|error| malformed(reason!("invalid genesis record: {0}", error)))?;
@@ -268,7 +316,7 @@ fn found((source, checkpoint, header): Input<'_>) -> Result<(Genesis, Holders), 
                     return Err(malformed(reason.into()).into());
                 }
                 let holders = Holders::found(&genesis);
-                founded = Some((genesis, holders));
+                founded = Some((Lineage::found(&genesis), holders));
             }
             (None, _) => {
                 let reason = "the view does not start with the genesis record (entry 0)".into();
