@@ -3,7 +3,8 @@
 use tr::tr;
 use wattle_client::api::LogLine;
 use wattle_formats::batch::SignedHeader;
-use wattle_formats::derived::{BillingFact, Fact};
+use wattle_formats::books::{Energy, narrow};
+use wattle_formats::derived::{BillingFact, Fact, Run};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, OrderItem, SignedEvent};
 use wattle_formats::holders::Holders;
@@ -12,6 +13,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_formats::view::EntryAudience;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::order::Side;
+use wattle_market::settlement::Tranches;
 use wattle_market::units::WattHours;
 use wattle_words::text::one_line;
 use wattle_words::{moment, shown};
@@ -29,6 +31,17 @@ pub struct LogReader<'a> {
 
 fn kwh(energy: WattHours) -> String {
     tr!("{} kWh", shown::short_kwh(energy.0.into()))
+}
+
+/// What one point bought or sold in an interval's pool. It cannot do both.
+fn pool_trade(name: &str, energy: &Energy, time: &str) -> String {
+    let bought = energy.pool_bought - energy.pool_sold;
+    let amount = kwh(WattHours(narrow(bought.abs())));
+    if bought > 0 {
+        tr!("{0} bought {1} in the pool of {2}", name, amount, time)
+    } else {
+        tr!("{0} sold {1} in the pool of {2}", name, amount, time)
+    }
 }
 
 impl<'a> LogReader<'a> {
@@ -240,6 +253,16 @@ impl<'a> LogReader<'a> {
                     self.when(*interval),
                     kwh(*pool_volume)
                 )
+            }
+            Fact::PointSettled {
+                interval,
+                run: Run::Initial,
+                line: settled,
+                ..
+            } if settled.pool != Tranches::default() => {
+                line.is_routine = true;
+                line.is_pool_trade = true;
+                pool_trade(&name, &Energy::of(settled), &self.when(*interval))
             }
             other => {
                 line.is_routine = !matches!(

@@ -112,6 +112,8 @@ impl Summary {
 struct Selection<'a> {
     args: &'a TailArgs,
     participant: Option<ParticipantId>,
+    /// Whether the rows are one tenant's, whose trades in the pool are then no routine.
+    is_of_one_tenant: bool,
     utc_offset_minutes: i16,
     rows: VecDeque<Row>,
 }
@@ -148,6 +150,7 @@ pub(super) fn run(
     let mut selection = Selection {
         args,
         participant: args.participant.as_ref().map(find).transpose()?,
+        is_of_one_tenant: tenant.is_some() || args.participant.is_some(),
         utc_offset_minutes: park.offset(),
         rows: VecDeque::new(),
     };
@@ -251,6 +254,7 @@ fn read_export(
     let mut selection = Selection {
         args,
         participant: args.participant.as_ref().map(find).transpose()?,
+        is_of_one_tenant: leaves.view.is_some() || args.participant.is_some(),
         utc_offset_minutes: leaves.genesis.body().utc_offset_minutes,
         rows: VecDeque::new(),
     };
@@ -281,7 +285,8 @@ impl Selection<'_> {
     }
 
     fn is_summarized(&self, line: &LogLine) -> bool {
-        line.is_routine && !self.args.all && self.args.kind.is_empty()
+        let is_own_trade = line.is_pool_trade && self.is_of_one_tenant;
+        line.is_routine && !is_own_trade && !self.args.all && self.args.kind.is_empty()
     }
 
     fn add(&mut self, mut line: LogLine) {

@@ -46,4 +46,7 @@ pub struct LogLine {
     /// The interval that it settles, and the energy of that interval's surplus pool.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<(DeliveryInterval, WattHours)>,
+    /// Whether it is the initial settlement of a point that bought or sold in the surplus pool.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_pool_trade: bool,
 }
