@@ -55,6 +55,18 @@ impl MembershipFixture {
         (told, noted)
     }
 
+    /// Verifies the first tenant's view of an export.
+    fn verify_view(&self, export: &str, policy: &str) -> Output {
+        // Both commands work offline.
+        let url = "http://127.0.0.1:1";
+        let view = format!("{export}-view");
+        if !self.path(&view).exists() {
+            let make = format!("log view {export} --trust --participant #1 --out {view}");
+            self.done("office", url, &make);
+        }
+        self.run("office", url, &format!("verify {view} --view {policy}"))
+    }
+
     /// Configures a new node with the clock and peer address of the node that it will join.
     fn configure(&self, id: u64, data: &str, other: u64, config: PathBuf) {
         let first = fs::read_to_string(config).unwrap();
@@ -192,13 +204,21 @@ fn second_node_joins_and_the_founding_node_is_removed() {
     let voters = told.lines().rfind(|line| line.contains("1, 2"));
     wording::check_with(voters.unwrap(), "1 2");
 
+    // While the founder votes, its policy still proves a tenant's view.
+    let policy = second.park.park.folder().join("policy");
+    let founders = format!("--policy {}", policy.display());
+    second.done("office", &url, "log export --out earlier");
+    assert_eq!(
+        second.verify_view("earlier", &founders).status.code(),
+        Some(0)
+    );
+
     second.done("office", &first_url, "node remove 1");
     second.sealed_by(&url, &[2]);
     second.park.park.nodes()[0].kill().unwrap();
 
     // The pinned policy trusts only node 1, but the next policy can be derived from it.
     second.done("office", &url, "log export --out export");
-    let policy = second.park.park.folder().join("policy");
     let verify = format!("verify export --verbose --policy {}", policy.display());
     let refused = second.run("office", &url, &verify);
     let told = String::from_utf8_lossy(&refused.stdout).into_owned();
@@ -212,7 +232,20 @@ fn second_node_joins_and_the_founding_node_is_removed() {
     let next = format!("log next-policy export --policy {}", policy.display());
     let (told, _) = second.done("office", &url, &next);
     fs::write(second.path("next"), told).unwrap();
-    second.done("office", &url, "log verify export --policy next");
+    second.done(
+        "office",
+        &url,
+        "log verify export --policy next --earlier earlier",
+    );
+
+    // A view is then neither proved nor called forged, until its reader has that policy too.
+    let undecided = second.verify_view("export", &founders);
+    assert_eq!(undecided.status.code(), Some(5));
+    assert!(undecided.stdout.starts_with(b"Ledger intact: cannot tell"));
+    assert_eq!(
+        second.verify_view("export", "--policy next").status.code(),
+        Some(0)
+    );
 
     // A receipt from node 1 can still be proved through its successor.
     let (listed, _) = second.done("office", &url, "receipt list --json");

@@ -98,7 +98,7 @@ pub(crate) fn run(
         Command::Usage(args) | Command::Days(args) => usage::run(args, settings, output),
         Command::Prices(args) => prices::run(args, settings, output),
         Command::Log(command) => log::run(command, settings, output),
-        Command::Verify(args) => log::verify::run(args, output),
+        Command::Verify(args) => log::verify::run(args, settings, output),
         Command::Witness(command) => witness::run(command, settings, output),
         Command::Checkpoint(command) => checkpoint::run(command, settings, output),
         Command::Receipt(command) => receipt::run(command, settings, output),

@@ -24,7 +24,7 @@ pub(crate) fn run(
     match command {
         LogCommand::Export(args) => export::run(args, settings, output),
         LogCommand::Verifier { out } => verifier::run(out, output),
-        LogCommand::Verify(args) => verify::run(args, output),
+        LogCommand::Verify(args) => verify::run(args, settings, output),
         LogCommand::Compare(args) => compare::run(args, settings, output),
         LogCommand::View(args) => view::run(args, settings, output),
         LogCommand::Tables(args) => tables::run(args, output),

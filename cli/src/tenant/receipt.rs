@@ -17,7 +17,7 @@ use wattle_formats::log::policy::Policy;
 use wattle_formats::log::proof::prove_inclusion;
 use wattle_formats::log::tiles::TileHashes;
 use wattle_formats::log::{Checkpoint, Note, TlogProof};
-use wattle_formats::nodes::{NodeRecord, NodeStanding, seal_quorum};
+use wattle_formats::nodes::{NodeStanding, seal_quorum};
 use wattle_formats::receipt::{Promise, Receipt};
 use wattle_formats::registration::NodeId;
 use wattle_words::language::translated;
@@ -139,7 +139,7 @@ fn fetch(file: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<()
         ),
         other => other.into(),
     })?;
-    let nodes = nodes(&park)?;
+    let nodes = receipts::nodes(&park.client, &park.genesis, park.settings)?;
     let id = park.genesis.park();
     for text in &found.receipts {
         let receipt = hex::decode(text).ok();
@@ -168,18 +168,6 @@ fn fetch(file: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<()
     output.print(&row, |writer| {
         line(writer, &tr!("receipt issued by {}", nodes_text(&row.nodes)))
     })
-}
-
-/// The founding nodes and those registered since. The latter are taken on trust from the responding
-/// node, since only an export can prove them.
-fn nodes(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
-    let mut nodes = park.genesis.body().nodes.clone();
-    for node in park.registry()?.nodes {
-        if nodes.iter().all(|known| known.id != node.id) {
-            nodes.push(node.record());
-        }
-    }
-    Ok(nodes)
 }
 
 /// Checks a proof against the founding nodes' policy, or else against the current voters as the

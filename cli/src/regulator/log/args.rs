@@ -205,9 +205,10 @@ pub(crate) struct VerifyArgs {
     #[arg(value_name = "EXPORT")]
     pub(crate) folder: PathBuf,
 
-    /// Trust policy (C2SP tlog-policy) pinned when the park was initialized
-    #[arg(long, value_name = "FILE")]
-    pub(crate) policy: PathBuf,
+    /// Trust policy (C2SP tlog-policy) pinned when the park was initialized [default with --view:
+    /// that of your park]
+    #[arg(long, value_name = "FILE", required_unless_present = "view")]
+    pub(crate) policy: Option<PathBuf>,
 
     /// Treat the directory as a participant's view, and run only the checks that a view supports
     #[arg(long, conflicts_with_all = ["earlier", "resume"])]

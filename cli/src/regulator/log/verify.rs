@@ -25,8 +25,10 @@ use wattle_words::text::printable;
 
 use super::args::VerifyArgs;
 use crate::shared::arguments::witness_view::WitnessViewArgs;
+use crate::shared::exports::policy::export_policy;
 use crate::shared::exports::verified::{self, finding_text, progress, read_policy, verdict};
 use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 use earlier::EarlierCheckpoint;
@@ -34,25 +36,29 @@ use earlier::EarlierCheckpoint;
 /// The most files that are listed by name as not covered by the checkpoint.
 const NOT_COVERED_SHOWN_MAX: usize = 20;
 
-pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Failure> {
-    let policy_text = folder::read(&args.policy)?;
-    let policy = read_policy(&args.policy)?;
-    let trusted = [&args.policy]
-        .into_iter()
-        .chain(&args.resume)
-        .chain(&args.earlier);
+pub(crate) fn run(
+    args: &VerifyArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let given = args.policy.as_deref().map(read_policy).transpose()?;
+    let trusted = args.policy.iter().chain(&args.resume).chain(&args.earlier);
     let mut source = verified::open_any(&args.folder, trusted)?;
     verified::check_is_export(&source, &args.folder)?;
     let seen = read_views(&args.witnesses)?;
-    if args.view || is_view(&source) {
+    let policy = given.map_or_else(|| export_policy(&source, settings), Ok)?;
+    let is_full = !args.view && !is_view(&source);
+    let Some(policy_path) = args.policy.as_deref().filter(|_| is_full) else {
         if !seen.is_empty() {
             return Err(Failure::usage(
                 tr!("a participant view cannot be checked against a witness"),
                 tr!("use the full export, or omit --witness"),
             ));
         }
-        return view::run(args, &source, &policy, output);
-    }
+        return view::run(args, &source, &policy, settings, output);
+    };
+
+    let policy_text = folder::read(policy_path)?;
     let kept = args
         .earlier
         .as_deref()
@@ -94,7 +100,7 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
         .with_bills(verdict::BillAccess::Command(format!(
             "--export {} --policy {}",
             shown::argument(args.folder.display()),
-            shown::argument(args.policy.display())
+            shown::argument(policy_path.display())
         )));
     if let Some((kept, discarded)) = kept.as_ref().zip(discarded) {
         found.dropped = kept.discarded_entries(&source, &policy, discarded.restore.size)?;
@@ -113,7 +119,7 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
     })?;
     let is_empty = verdict::is_empty_month(report, month);
     if let Some(path) = args.report.as_ref().filter(|_| !is_empty) {
-        write_page(path, (report, &found), args)?;
+        write_page(path, (report, &found), policy_path, args)?;
     }
     if !report.is_ok() {
         return Err(verdict(report));
@@ -142,12 +148,13 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
 fn write_page(
     path: &Path,
     found: (&Report, &Verdict<'_>),
+    policy_path: &Path,
     args: &VerifyArgs,
 ) -> Result<(), Failure> {
     let mut command = format!(
         "wattle verify {} --policy {}",
         shown::argument(args.folder.display()),
-        shown::argument(args.policy.display())
+        shown::argument(policy_path.display())
     );
     if let Some(month) = args.month {
         command.push_str(&format!(" --month {month}"));

@@ -3,8 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use tr::tr;
+use wattle_client::Client;
 use wattle_client::Receipts;
+use wattle_client::api::RegisteredNode;
 use wattle_client::retrying;
+use wattle_formats::genesis::Genesis;
+use wattle_formats::nodes::NodeRecord;
 use wattle_formats::receipt::Promise;
 
 use crate::shared::files::folder;
@@ -13,6 +17,39 @@ use crate::shared::terminal::failure::{Exit, Failure};
 
 /// The subdirectory of the data directory that holds the promises.
 const FOLDER: &str = "receipts";
+
+/// The park's nodes as one of them last reported them.
+const NODES_FILE: &str = "node-keys.json";
+
+/// The founding nodes and those registered since. The latter are taken on trust from the responding
+/// node, since only an export can prove them. They are saved for [`saved_nodes`].
+pub(crate) fn nodes(
+    client: &Client,
+    genesis: &Genesis,
+    settings: &Settings,
+) -> Result<Vec<NodeRecord>, Failure> {
+    let reported = client.registry()?.nodes;
+    // With a read-only directory, the next check asks again.
+    let _ = folder::write_json(&settings.data_dir()?.join(NODES_FILE), &reported);
+    Ok(with_founders(&reported, genesis))
+}
+
+/// The last result of [`nodes`], or else the founding nodes.
+pub(crate) fn saved_nodes(
+    genesis: &Genesis,
+    settings: &Settings,
+) -> Result<Vec<NodeRecord>, Failure> {
+    let saved: Option<Vec<RegisteredNode>> =
+        folder::read_json(&settings.data_dir()?.join(NODES_FILE))?;
+    Ok(with_founders(&saved.unwrap_or_default(), genesis))
+}
+
+fn with_founders(reported: &[RegisteredNode], genesis: &Genesis) -> Vec<NodeRecord> {
+    let founders = &genesis.body().nodes;
+    let is_later = |node: &&RegisteredNode| founders.iter().all(|known| known.id != node.id);
+    let later = reported.iter().filter(is_later).map(RegisteredNode::record);
+    founders.iter().cloned().chain(later).collect()
+}
 
 /// The data directory's receipt store.
 pub(crate) fn receipts(settings: &Settings) -> Result<Receipts, Failure> {

@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args as ClapArgs;
-use tr::tr;
 use wattle_formats::entry::Entry;
 use wattle_formats::export::{Entries, EntriesError};
 use wattle_formats::genesis::Genesis;
@@ -13,7 +12,7 @@ use wattle_region::archive::Files;
 use wattle_verdict::reports::not_verified;
 use wattle_verify::view::{AnyEntries, ViewEntries, any_entries, verify_view};
 
-use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
+use crate::shared::exports::policy::{export_policy, outdated_policy};
 use crate::shared::exports::verified::{self, progress, read_policy, verdict};
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
@@ -57,7 +56,7 @@ impl Leaves {
     pub(crate) fn open(args: &LeavesArgs) -> Result<Leaves, Failure> {
         let directory = verified::open(&args.folder, args.policy.iter().chain(&args.resume))?;
         let policy = args.policy.as_deref().map(read_policy).transpose()?;
-        Leaves::checked(directory, policy, args.resume.as_deref())
+        Leaves::checked(directory, policy, args.resume.as_deref(), None)
     }
 
     /// Verifies an export or view against a policy file, or else against the user's own park.
@@ -67,14 +66,20 @@ impl Leaves {
         settings: &Settings,
     ) -> Result<Leaves, Failure> {
         let directory = verified::open(path, policy)?;
-        let policy = policy.map_or_else(|| pinned_policy(settings), |path| read_policy(path))?;
-        Leaves::checked(directory, Some(policy), None)
+        if let Some(path) = policy {
+            return Leaves::checked(directory, Some(read_policy(path)?), None, None);
+        }
+
+        let policy = export_policy(&directory, settings)?;
+        Leaves::checked(directory, Some(policy), None, Some(settings))
     }
 
+    /// `policy_source` has the data directory that the policy came from, if no flag named it.
     fn checked(
         directory: Files,
         policy: Option<Policy>,
         resume: Option<&Path>,
+        policy_source: Option<&Settings>,
     ) -> Result<Leaves, Failure> {
         let view = ViewEntries::open(&directory)?;
         let view = view.map(|entries| entries.header());
@@ -82,6 +87,9 @@ impl Leaves {
             Some(policy) => {
                 if view.is_some() {
                     let view = verify_view(&directory, &policy, &mut progress("verified"));
+                    if view.needs_other_policy() {
+                        return Err(outdated_policy(policy_source));
+                    }
                     if !view.holds() {
                         return Err(verdict(&view.report));
                     }
@@ -108,19 +116,6 @@ impl Leaves {
     /// All leaves, in order.
     pub(crate) fn entries(&self) -> Result<AnyEntries<'_>, Failure> {
         Ok(any_entries(&self.directory)?)
-    }
-}
-
-/// The policy of the founding nodes, from the genesis that this computer pinned.
-fn pinned_policy(settings: &Settings) -> Result<Policy, Failure> {
-    let path = settings.data_dir()?.join(GENESIS_FILE);
-    if path.exists() {
-        Ok(read_genesis(&path)?.policy())
-    } else {
-        Err(Failure::usage(
-            tr!("this computer knows no park to check the export against"),
-            tr!("add --policy FILE"),
-        ))
     }
 }
 

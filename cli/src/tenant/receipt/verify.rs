@@ -6,11 +6,11 @@ use serde::Serialize;
 use tr::tr;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::SignedEvent;
-use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::Hash;
 use wattle_formats::log::policy::Policy;
 use wattle_formats::log::tree::leaf_hash;
 use wattle_formats::log::{Checkpoint, TlogProof};
+use wattle_formats::nodes::NodeRecord;
 use wattle_formats::receipt::{Promise, ReceiptError};
 use wattle_formats::registration::NodeId;
 use wattle_formats::rejection::Rejection;
@@ -20,9 +20,11 @@ use wattle_words::terminal::line;
 use wattle_words::text::printable;
 
 use super::args::ReceiptVerifyArgs;
+use crate::shared::client::park::Park;
 use crate::shared::client::receipts;
 use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
 use crate::shared::exports::export::{Export, ExportArgs};
+use crate::shared::exports::policy::{outdated_policy, own_policy};
 use crate::shared::exports::verified::read_policy;
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
@@ -57,12 +59,8 @@ pub(super) fn run(
             tr!("a policy alone cannot show whether a receipt was honored"),
             tr!("also specify an export with --export DIR"),
         )),
-        (None, None) => check_signatures(&promise, &own_genesis(settings)?, output),
+        (None, None) => check_signatures(&promise, settings, output),
     }
-}
-
-fn own_genesis(settings: &Settings) -> Result<Genesis, Failure> {
-    read_genesis(&settings.data_dir()?.join(GENESIS_FILE))
 }
 
 /// What a proof shows.
@@ -88,8 +86,13 @@ fn proof(
     })?;
     let policy = match &args.policy {
         Some(path) => read_policy(path)?,
-        None => own_genesis(settings)?.policy(),
+        None => own_policy(Some(proof.checkpoint()), settings)?,
     };
+    let signatures = policy.evaluate(proof.checkpoint());
+    if !signatures.satisfied && signatures.bad.is_empty() && !signatures.unknown.is_empty() {
+        return Err(outdated_policy(args.policy.is_none().then_some(settings)));
+    }
+
     let (checkpoint, leaf) = check(&proof, &policy)?;
     let Ok(Entry::Event { signed, outcome }) = Entry::decode(&leaf) else {
         return Err(Failure::new(
@@ -175,27 +178,38 @@ struct ReceiptSummary {
     node: NodeId,
     promised_at_ms: u64,
     deadline_ms: u64,
+    /// Whether the node's key is only what a node has reported, and is not in the genesis.
+    is_key_reported: bool,
 }
 
 fn check_signatures(
     promise: &Promise,
-    genesis: &Genesis,
+    settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    promise
-        .verify(genesis.park(), &genesis.body().nodes)
-        .map_err(|error| {
-            let next = match error {
-                ReceiptError::UnknownNode(_) => {
-                    tr!(
-                        "the node may have joined later, so check against an export: --export \
-                         DIR --policy FILE"
-                    )
-                }
-                _ => tr!("keep the file as it was received"),
-            };
-            Failure::of(Exit::Verification, &error, next)
-        })?;
+    let genesis = read_genesis(&settings.data_dir()?.join(GENESIS_FILE))?;
+    let verify = |nodes: &[NodeRecord]| promise.verify(genesis.park(), nodes);
+    let mut result = verify(&receipts::saved_nodes(&genesis, settings)?);
+    if matches!(result, Err(ReceiptError::UnknownNode(_)))
+        && let Ok(park) = Park::open(settings)
+        && let Ok(nodes) = receipts::nodes(&park.client, &park.genesis, settings)
+    {
+        result = verify(&nodes);
+    }
+    result.map_err(|error| {
+        let next = match error {
+            ReceiptError::UnknownNode(_) => {
+                tr!(
+                    "the node may have joined later, so check against an export: --export DIR \
+                     --policy FILE"
+                )
+            }
+            _ => tr!("keep the file as it was received"),
+        };
+        Failure::of(Exit::Verification, &error, next)
+    })?;
+
+    let is_founder = |id| genesis.body().nodes.iter().any(|node| node.id == id);
     let offset = genesis.body().utc_offset_minutes;
     let bodies = promise.receipts.iter().map(|receipt| receipt.body());
     let said = PromiseSummary {
@@ -206,6 +220,7 @@ fn check_signatures(
                 node: body.node,
                 promised_at_ms: body.promised_at.0,
                 deadline_ms: body.deadline.0,
+                is_key_reported: !is_founder(body.node),
             })
             .collect(),
     };
@@ -224,6 +239,13 @@ fn check_signatures(
                     until
                 ),
             )?;
+            if by.is_key_reported {
+                let text = tr!(
+                    "node {} joined later, so its key is the one last reported",
+                    node
+                );
+                line(writer, &text)?;
+            }
         }
         line(
             writer,

@@ -80,6 +80,12 @@ impl Inspection {
         let size = match (&self.view, self.result()) {
             (Some(view), _) if view.holds() => view.report.size,
             (None, Ok(report)) if report.is_ok() => report.size,
+            (Some(view), _) if view.needs_other_policy() => {
+                return Err(tr!(
+                    "No verdict: your trust policy names other nodes than those that signed this \
+                     view. Ask the park office for the current policy."
+                ));
+            }
             (Some(_), _) => {
                 return Err(tr!(
                     "Verification failed: this view is altered or damaged. Keep it, and request another."

@@ -9,7 +9,8 @@ use wattle_formats::log::{Checkpoint, Note};
 use wattle_region::archive::Files;
 use wattle_verdict::dropped::{self, DroppedEntry};
 use wattle_verify::claim::{Claim, Status};
-use wattle_verify::{recovery, verify};
+use wattle_verify::recovery::{self, Lineage};
+use wattle_verify::verify;
 
 use crate::shared::changes::review;
 use crate::shared::exports::verified::{self, progress};
@@ -48,8 +49,13 @@ impl<'a> EarlierCheckpoint<'a> {
     ) -> Result<Checkpoint, Failure> {
         let checkpoint = Checkpoint::parse(self.note.text())
             .map_err(|error| invalid_earlier(self.path, error))?;
+
+        // An updated policy no longer names the voters of that time.
+        let was_sealed =
+            || Lineage::read(export).is_ok_and(|lineage| lineage.has_sealed(&self.note));
         if !policy.evaluate(&self.note).satisfied
             && !recovery::precedes_restore(export, &checkpoint)
+            && !was_sealed()
         {
             let reason =
                 tr!("this checkpoint does not have the signatures that the policy requires");

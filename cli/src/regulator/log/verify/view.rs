@@ -21,7 +21,9 @@ use wattle_words::text::printable;
 
 use super::{write_claims, write_not_covered};
 use crate::regulator::log::args::VerifyArgs;
+use crate::shared::exports::policy::outdated_policy;
 use crate::shared::exports::verified::{progress, verdict};
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 
@@ -53,6 +55,7 @@ pub(super) fn run(
     args: &VerifyArgs,
     directory: &Files,
     policy: &Policy,
+    settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let view = verify_view(directory, policy, &mut progress("verified"));
@@ -76,6 +79,9 @@ pub(super) fn run(
             .and_then(|own| view.report.summary.participants.get(&own)),
     };
     output.print(&found, |writer| write(writer, &view, &found))?;
+    if view.needs_other_policy() {
+        return Err(outdated_policy(args.policy.is_none().then_some(settings)));
+    }
     if !view.holds() {
         return Err(verdict(&view.report));
     }
@@ -96,6 +102,8 @@ pub(super) fn run(
 fn write(writer: &mut dyn Write, view: &ViewReport, found: &ViewResult<'_>) -> io::Result<()> {
     let integrity = if view.holds() {
         tr!("yes, but only this participant's entries were checked")
+    } else if view.needs_other_policy() {
+        tr!("cannot tell")
     } else {
         tr!("NO")
     };
@@ -106,6 +114,9 @@ fn write(writer: &mut dyn Write, view: &ViewReport, found: &ViewResult<'_>) -> i
     paragraph(writer, &(answers.join("\n") + "\n"))?;
 
     write_claims(writer, &view.report)?;
+    if view.needs_other_policy() {
+        return Ok(());
+    }
     let Some(participant) = found.participant.filter(|_| view.holds()) else {
         return paragraph(
             writer,
