@@ -172,7 +172,7 @@ pub enum DoubtCode {
     ValuesDiffer,
     /// A hand-read meter is read after its tenant left, but not at the move-out.
     MoveOutUnread,
-    /// A hand-read meter starts at zero, so its whole display is billed.
+    /// A meter starts at zero, so its whole display is billed.
     OpeningAtZero,
     /// A maximum demand is below the mean power of its period.
     DemandBelowMean,

@@ -1,7 +1,15 @@
 //! A gateway takes over meters that the office has listed.
 //!
 //! The device and its register stay the same, so the meter only gains a key. Its readings continue
-//! the earlier ones, and no energy can be lost or counted twice.
+//! the earlier ones, and no energy can be lost or counted twice. A meter that was listed without a
+//! register has no earlier reading, so the office states its opening register.
+
+mod opening;
+
+pub(crate) use opening::billed_from_zero;
+pub use opening::{MissingOpening, Opening, missing_openings};
+
+use std::collections::BTreeMap;
 
 use tr::tr;
 use wattle_client::api::GatewayMeter;
@@ -16,6 +24,7 @@ use super::history::{History, TYPED_WRONG_FACTOR};
 use super::tenancy::LATEST;
 use super::{Doubt, DoubtCode, Plan, Refusal};
 use crate::{Park, Records, directory};
+use opening::{missing_opening, opening_doubt, state_opening};
 
 /// Binds each listed meter to the gateway's key. A repeated plan has only what is still missing.
 ///
@@ -26,6 +35,25 @@ pub fn plan(
     park: Park<'_>,
     records: &dyn Records,
 ) -> Result<Plan, Refusal> {
+    plan_with_openings(meters, &BTreeMap::new(), park, records)
+}
+
+/// The same, with the office's answers to [`missing_openings`].
+///
+/// # Errors
+/// Those of [`plan`], and an opening register that cannot be that meter's.
+pub fn plan_with_openings(
+    meters: &[GatewayMeter],
+    openings: &BTreeMap<MeterId, Opening>,
+    park: Park<'_>,
+    records: &dyn Records,
+) -> Result<Plan, Refusal> {
+    let is_offered = |id: &&MeterId| meters.iter().any(|offered| offered.meter == **id);
+    if let Some(id) = openings.keys().find(|id| !is_offered(id)) {
+        let what = tr!("the gateway does not read meter {}", id);
+        return Err(Refusal::new(what, tr!("correct {}", "--opening")));
+    }
+
     let keys = records.keys();
     let mut plan = Plan::default();
 
@@ -41,8 +69,16 @@ pub fn plan(
         check_kind(offered, kind, park)?;
 
         let role = Role::Meter(id);
-        if !keys.contains(&(offered.key, role)) {
+        let is_adopted = keys.contains(&(offered.key, role));
+        if let Some(opening) = openings.get(&id) {
+            state_opening(offered, *opening, park, records, &mut plan)?;
+        } else if let Some(missing) = missing_opening(offered, park, records) {
+            plan.doubts.push(opening_doubt(offered, &missing, park));
+        } else if !is_adopted {
             compare_register(offered, park, records, &mut plan);
+        }
+
+        if !is_adopted {
             let key = offered.key;
             plan.actions.push(Action::AddKey { key, role });
         }

@@ -6,12 +6,15 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
 use wattle_market::calendar::DayKind;
 use wattle_market::units::WattHours;
+use wattle_office::plan::adoption::{self, Opening};
 use wattle_office::plan::tenants::{self, ReadMode};
-use wattle_office::plan::{Plan, Refusal, adoption};
+use wattle_office::plan::{DoubtCode, Plan, Refusal};
 
-use super::office::{MILL, MILL_METER, Office, SHOP, SHOP_METER, accepted, at, price};
+use super::derived_entries::corrections;
+use super::office::{MILL, MILL_METER, Office, SHOP, SHOP_METER, accepted, at, price, uniform};
 
 const GATEWAY: u8 = 30;
+const FROM_ZERO: &str = "draft.opening_at_zero";
 
 /// The adoption of a meter whose device shows `kwh` on 2 December.
 pub(crate) fn adopt(
@@ -87,6 +90,103 @@ fn adoption_refuses_another_kind_and_skips_an_unlisted_meter() {
 
     let plan = adopt(&office, MeterId(9), MeterKind::Load, 1).unwrap();
     assert_eq!((plan.actions.len(), plan.notes.len()), (0, 1));
+}
+
+/// A warehouse whose interval meter is listed from 1 December without a register. On the 11th, it
+/// shows 45,000 kWh.
+fn warehouse() -> (Office, [GatewayMeter; 1]) {
+    let mut office = Office::empty(at("2026-12-01"), 10);
+    office.submit(uniform("0.80").action(at("2026-12-01")));
+    let list = "participant,building,connection,meter,mode\nwarehouse,2,200kW,load,interval\n";
+    office.import_list(list, "from=2026-12-01T00:00");
+    office.advance("2026-12-11T00:30");
+
+    let key = SigningKey::from_seed(&[GATEWAY; 32]).public();
+    let read = at("2026-12-11").start();
+    let register = WattHours(45_000_000);
+    let offered = GatewayMeter::new(MeterId(1), MeterKind::Load, key, register, read);
+    (office, [offered])
+}
+
+/// The warehouse draws 5 kW, and its gateway reports from the 11th until the month's end.
+fn report_december(office: &mut Office) {
+    office.advance("2027-01-02");
+    let readings = (0..=21 * 96).map(|quarter: i64| Reading {
+        interval: at("2026-12-11").minus(1).plus(quarter as u64),
+        register: WattHours(45_000_000 + 1_250 * quarter),
+    });
+    for day in Vec::from_iter(readings).chunks(96) {
+        office.submit_with(GATEWAY, Action::SubmitReadings(day.to_vec()));
+    }
+}
+
+fn open_at(office: &Office, meters: &[GatewayMeter], opening: Opening) -> Result<Plan, Refusal> {
+    let openings = [(MeterId(1), opening)].into();
+    office
+        .at_counter(|park, records| adoption::plan_with_openings(meters, &openings, park, records))
+}
+
+#[test]
+fn adopted_meter_is_billed_from_the_stated_opening_register() {
+    // 31 days at 5 kW, or only the 21 that the gateway has read.
+    let stated = Opening::Stated(WattHours(43_800_000));
+    for (opening, kwh) in [(stated, 3_720), (Opening::Unknown, 2_520)] {
+        let (mut office, meters) = warehouse();
+        let missing =
+            office.at_counter(|park, records| adoption::missing_openings(&meters, park, records));
+        assert_eq!(missing.len(), 1);
+
+        let reviewed = office
+            .desk()
+            .review(open_at(&office, &meters, opening).unwrap());
+        assert_eq!(reviewed.doubts(), []);
+        office.sign(&reviewed);
+        assert_eq!(open_at(&office, &meters, opening).unwrap().actions, []);
+
+        report_december(&mut office);
+        let tenant = office.desk().id("warehouse");
+        assert_eq!(fen(&office, tenant, "2026-12"), kwh * 80);
+        assert!(!office.approval_stops().contains(&FROM_ZERO.to_owned()));
+
+        // It decides the bill, so the tenant and the regulator see who stated it.
+        let reason = "the opening register of a gateway's meter";
+        assert_eq!(corrections(&office), [reason]);
+    }
+}
+
+#[test]
+fn blank_opening_register_stops_the_adoption_and_then_the_approval_until_it_is_stated() {
+    let (mut office, meters) = warehouse();
+    let plan = office.at_counter(|park, records| adoption::plan(&meters, park, records));
+    let reviewed = office.desk().review(plan.unwrap());
+    let [doubt] = reviewed.doubts() else {
+        panic!("{:?}", reviewed.doubts());
+    };
+    assert!(doubt.is_probably_wrong && doubt.code == DoubtCode::OpeningAtZero);
+
+    office.sign(&reviewed);
+    report_december(&mut office);
+    assert!(office.approval_stops().contains(&FROM_ZERO.to_owned()));
+
+    // Both remedies work.
+    let mut listed = office.clone();
+    let list = "participant,building,meter,register\nwarehouse,2,load,43800kWh\n";
+    listed.import_list(list, "reason=opening");
+    let stated = open_at(&office, &meters, Opening::Stated(WattHours(43_800_000)));
+    office.sign(&office.desk().review(stated.unwrap()));
+
+    for mut office in [office, listed] {
+        assert!(!office.approval_stops().contains(&FROM_ZERO.to_owned()));
+        let tenant = office.desk().id("warehouse");
+        assert_eq!(fen(&office, tenant, "2026-12"), 3_720 * 80);
+    }
+}
+
+#[test]
+fn opening_register_above_the_display_is_refused() {
+    let (office, meters) = warehouse();
+    let refusal = open_at(&office, &meters, Opening::Stated(WattHours(438_000_000)));
+    assert!(refusal.unwrap_err().what.contains("less than its opening"));
 }
 
 const LIST: &str = "\

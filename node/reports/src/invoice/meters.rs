@@ -306,6 +306,12 @@ impl Bill {
             let change = match it.change {
                 MeteringChange::Readings {
                     meter,
+                    before: WattHours::ZERO,
+                    after: WattHours::ZERO,
+                    ..
+                } => tr!("Reading of meter {} entered", self.meter_number(meter)),
+                MeteringChange::Readings {
+                    meter,
                     before,
                     after,
                     ..

@@ -345,6 +345,7 @@ pub(super) fn overridden(warning: &Override) -> String {
         "draft.feed_in_price" => {
             tr!("The utility paid another price for exports than the feed-in price.")
         }
+        "draft.opening_at_zero" => tr!("The meter was billed from an opening register of 0."),
         "draft.demand_unread" => tr!("A maximum demand was not read."),
         "draft.old_prices" => tr!("The prices of an earlier month applied."),
         "draft.assumed_prices" => tr!("The prices were only assumed."),

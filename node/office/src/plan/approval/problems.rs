@@ -25,7 +25,7 @@ use crate::Park;
 use crate::entry::{tariff, task};
 use crate::plan::derive::{self, Derived, tariff_at};
 use crate::plan::{
-    DoubtCode, demand, feed_in, hours, lease, reading_rule, shared_energy, utility_lines,
+    DoubtCode, adoption, demand, feed_in, hours, lease, reading_rule, shared_energy, utility_lines,
 };
 
 /// A loss of this many times the margin check's limit is more likely a mistake than a policy.
@@ -198,6 +198,13 @@ pub fn problems(
             of_park("draft.assumed_capacity"),
             text,
             (DoubtCode::AssumedCapacity, true),
+        );
+    }
+    for (meter, text) in adoption::billed_from_zero(draft, park) {
+        add(
+            Override::new(month, "draft.opening_at_zero", (None, Some(meter)), None),
+            text,
+            (DoubtCode::OpeningAtZero, true),
         );
     }
     for doubt in demand::below_billed_means(draft, park) {
