@@ -64,7 +64,7 @@ pub use evidence::{
 };
 pub use extent::{Extent, STALE_HEADER, Sealing, Stage};
 pub use faults::{Fault, FaultCode, Faults};
-pub use gateway::GatewayMeter;
+pub use gateway::{GATEWAY_CONFIG, GATEWAY_OFFER, GatewayMeter};
 pub use green::{GreenMonth, GreenPark, GreenPoint, GreenSettings};
 pub use invitation::{Invitation, Invitations, JoinRequest};
 pub use leases::RegisteredLeases;

@@ -11,13 +11,14 @@ use clap::Args;
 use std::fmt::Write as _;
 use std::fs;
 use std::io::{self, Write as _};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
 use tr::tr;
-use wattle_client::api::GatewayMeter;
+use wattle_client::api::{GATEWAY_CONFIG, GATEWAY_OFFER, GatewayMeter};
 use wattle_client::clock::wall_ms;
-use wattle_client::{durable, keyfile};
+use wattle_client::{durable, keyfile, system};
 use wattle_devices::{Basis, Device, DeviceAddress, DeviceError, Direction, Pace, Snapshot};
 use wattle_formats::registration::{MeterId, MeterKind};
 use wattle_formats::saved_text;
@@ -29,6 +30,9 @@ const REPORT_WAIT: Duration = Duration::from_secs(16 * 60);
 
 /// The file in the data directory that lists the public keys and registers of the meters.
 const OFFER_FILE: &str = "adopt.json";
+
+/// The packaged gateway starts with its own machine's node, from which it learns of the others.
+const OWN_NODE: &str = "https://127.0.0.1:8080";
 
 /// Arguments for adding a device.
 #[derive(Debug, Args)]
@@ -42,9 +46,9 @@ pub(crate) struct AddArgs {
     #[arg(long = "meter", value_name = "TOTAL=ID", required = true, value_parser = pair)]
     meters: Vec<(Direction, u32)>,
     /// The configuration file; created if it is missing and --node is given.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", default_value = GATEWAY_CONFIG)]
     config: PathBuf,
-    /// Node URL, such as https://10.0.0.2:8080.
+    /// Node URL, such as https://10.0.0.2:8080; the packaged gateway uses this machine's node.
     #[arg(long = "node", value_name = "URL")]
     nodes: Vec<String>,
     /// Accept generation that includes battery flows, if the battery was detected in error.
@@ -77,13 +81,18 @@ fn pair(text: &str) -> Result<(Direction, u32), String> {
 }
 
 pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
+    let is_packaged = args.config == Path::new(GATEWAY_CONFIG);
+    let mut nodes = args.nodes.clone();
+    if is_packaged {
+        check_packaged_user()?;
+        nodes.extend(nodes.is_empty().then(|| OWN_NODE.to_owned()));
+    }
+
     let text = match fs::read(&args.config).and_then(saved_text::decode) {
         Ok(text) => text,
-        Err(error) if error.kind() == io::ErrorKind::NotFound && !args.nodes.is_empty() => {
-            format!(
-                "nodes = {}\ndata_dir = \"gateway\"\n",
-                toml::Value::from(args.nodes.clone())
-            )
+        Err(error) if error.kind() == io::ErrorKind::NotFound && !nodes.is_empty() => {
+            let nodes = toml::Value::from(nodes);
+            format!("nodes = {nodes}\ndata_dir = \"gateway\"\n")
         }
         Err(error) => {
             let file = shown::path(&args.config);
@@ -158,10 +167,25 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
         gateway_meter(&config, *direction, MeterId(*id), is_at_grid, &snapshot)
     });
     let meters = meters.collect::<anyhow::Result<Vec<GatewayMeter>>>()?;
-    let offer = shown::path(&offer(&config, &meters)?);
-    let advice =
-        tr!("if the office has listed these meters, give it this file once all devices are added:");
-    writeln!(output, "{advice}\n  wattle metering adopt {offer}")?;
+    let offer = offer(&config, &meters)?;
+    if is_packaged && publish(&offer).is_ok() {
+        let steps = tr!(
+            "add this machine's other devices. Then join it to the park with --gateway, or on the \
+             office's own computer run:"
+        );
+        let start = "sudo systemctl enable --now wattle-gateway";
+        writeln!(output, "{steps}\n  {start}\n  wattle metering adopt")?;
+        let restart = tr!("if the gateway is running already, restart it.");
+        writeln!(output, "{restart}")?;
+    } else {
+        let file = shown::path(&args.config);
+        let start = tr!("once all devices are added, start or restart the gateway:");
+        writeln!(output, "{start}\n  wattle-gateway run --config {file}")?;
+        let advice = tr!("if the office has listed these meters, give it a copy of this file:");
+        let offer = shown::path(&offer);
+        writeln!(output, "{advice}\n  wattle metering adopt {offer}")?;
+    }
+
     for meter in &meters {
         let command = registration(meter);
         let ratio = args
@@ -184,16 +208,39 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
             tr!("these meters need a point that is registered with --metering connection")
         )?;
     }
-    let file = shown::path(&args.config);
-    let start = tr!(
-        "start or restart the gateway now, so that it reads the meters at their starting boundary:"
-    );
     let finish = tr!(
-        "the registers above are provisional; two minutes after that boundary, get the final ones:"
+        "a meter that is registered in this way starts at the next boundary; two minutes later, \
+         get its exact register:"
     );
-    writeln!(output, "{start}\n  wattle-gateway run --config {file}")?;
+    let file = shown::path(&args.config);
     writeln!(output, "{finish}\n  wattle meter opening --config {file}")?;
     Ok(())
+}
+
+/// The service could not read the files of any other user, not even root's.
+fn check_packaged_user() -> anyhow::Result<()> {
+    let directory = Path::new(GATEWAY_CONFIG).parent().map(fs::metadata);
+    let Some(Ok(directory)) = directory else {
+        bail!(tr!(
+            "the gateway's package is not installed; install it, or add --config FILE --node URL"
+        ));
+    };
+    let user = system::current_user();
+    if system::owner_of(&directory) == user {
+        return Ok(());
+    }
+
+    let advice =
+        tr!("run this command as the gateway's user: sudo -u wattle-gateway wattle meter add");
+    ensure!(user == Some(0), advice);
+    eprintln!("{}", tr!("warning: {}", advice));
+    Ok(())
+}
+
+/// Copies the offer to where the machine's other users can read it.
+fn publish(offer: &Path) -> io::Result<()> {
+    durable::replace(Path::new(GATEWAY_OFFER), &fs::read(offer)?)?;
+    fs::set_permissions(GATEWAY_OFFER, fs::Permissions::from_mode(0o644))
 }
 
 /// Waits for a publishing meter's first report, and meanwhile prints any missing fields.

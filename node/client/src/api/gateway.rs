@@ -6,6 +6,11 @@ use wattle_formats::registration::{MeterId, MeterKind};
 use wattle_market::interval::Timestamp;
 use wattle_market::units::WattHours;
 
+/// The configuration of the packaged gateway.
+pub const GATEWAY_CONFIG: &str = "/var/lib/wattle-gateway/gateway.toml";
+/// The copy of the packaged gateway's file that every user of its machine can read.
+pub const GATEWAY_OFFER: &str = "/var/lib/wattle-meters/adopt.json";
+
 /// A meter that a gateway reads. The file is a JSON array of these, and holds no secret.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
