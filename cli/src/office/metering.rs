@@ -6,20 +6,17 @@ pub(crate) mod reading;
 mod reports;
 mod typed_reading;
 
-use std::path::Path;
-
-use tr::tr;
-use wattle_client::api::{GatewayMeter, Registry};
+use wattle_client::api::Registry;
 use wattle_market::point::PointId;
-use wattle_office::plan::{adoption, demand};
+use wattle_office::plan::demand;
 
+use crate::shared::changes::adoption;
 use crate::shared::changes::billing_rules::rules;
 use crate::shared::changes::meter_setup::{amend, install};
 use crate::shared::changes::replacement::{AvailableKeys, enter_again};
-use crate::shared::changes::review::{self, Consent, Gate};
-use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::changes::review;
+use crate::shared::client::park::Park;
 use crate::shared::client::records::with_records;
-use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
@@ -35,7 +32,20 @@ pub(crate) fn run(
     let billing = || rules(&registry);
     match command {
         MeteringCommand::Install(args) => install(args, &park, &registry, output),
-        MeteringCommand::Adopt { file, consent } => adopt(file, *consent, &park, &registry, output),
+        MeteringCommand::Adopt {
+            file,
+            opening,
+            consent,
+        } => {
+            let openings = opening.iter().copied().collect();
+            adoption::adopt(
+                &adoption::read_offer(file)?,
+                openings,
+                *consent,
+                &park,
+                output,
+            )
+        }
         MeteringCommand::Amend(args) => amend(args, &park, &registry, output),
         MeteringCommand::Demand(args) => {
             billing().and_then(|_| enter_demand(args, &park, &registry, output))
@@ -53,25 +63,6 @@ pub(crate) fn run(
             reports::losses(*month, &registry, billing()?, &park, output)
         }
     }
-}
-
-fn adopt(
-    file: &Path,
-    consent: Consent,
-    park: &Park<'_>,
-    registry: &Registry,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    let meters: Vec<GatewayMeter> = serde_json::from_str(&folder::read_text(file)?)
-        .map_err(|error| Failure::file("read", file, &error.into()))?;
-    let key = park.key(REGISTRAR_KEY)?;
-    let plan = with_records(park, registry, &key, |records| {
-        adoption::plan(&meters, park.office(registry), records)
-    })??;
-
-    Gate::with_key(park, registry, consent, key)
-        .with_question(tr!("Let the gateway report these meters?"))
-        .run(plan, output)
 }
 
 fn enter_demand(

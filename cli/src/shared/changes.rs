@@ -1,5 +1,6 @@
 //! Checks and confirms a change before it is signed.
 
+pub(crate) mod adoption;
 pub(crate) mod billing_rules;
 pub(crate) mod export_price;
 pub(crate) mod meter_setup;
