@@ -19,7 +19,7 @@ use wattle_words::terminal::line;
 use wattle_words::text::printable;
 
 use crate::shared::arguments::participant;
-use crate::shared::changes::review;
+use crate::shared::changes::{credit_offer, review};
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TENANT_KEY, TREASURER_KEY};
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
@@ -139,14 +139,15 @@ pub(crate) fn run(
         return Ok(());
     };
     // The user may have taken a long time to enter the code.
-    grant(
-        args,
-        holder,
-        &request,
-        &keys,
-        &Park::open(settings)?,
-        output,
-    )
+    let park = Park::open(settings)?;
+    grant(args, holder, &request, &keys, &park, output)?;
+
+    match (holder, &keys[0]) {
+        (Some(tenant), (Role::Registrar, key)) if question::is_possible(settings) => {
+            credit_offer::offer(&[tenant], true, key, &park)
+        }
+        _ => Ok(()),
+    }
 }
 
 /// The keys that sign the grant. An office browser needs one grant from each office.
@@ -193,6 +194,12 @@ fn issue(
                 minute_text(invitation.expires_ms, park.offset())
             ),
         )?;
+        if holder.is_some() {
+            line(
+                writer,
+                &tr!("A phone opens the link. A computer runs: wattle login LINK"),
+            )?;
+        }
         writer.flush()
     })?;
     if let Some(warning) = invitation.address_warning() {
@@ -207,7 +214,7 @@ fn ask(
     holder: Option<ParticipantId>,
     settings: &Settings,
 ) -> Result<Option<JoinRequest>, Failure> {
-    let prompt = tr!("Code shown in the browser (Enter to confirm later):");
+    let prompt = tr!("Code shown on that device (Enter to confirm later):");
     while let Some(code) = question::answer(settings, &prompt).filter(|code| !code.is_empty()) {
         match find(client, holder, &code)? {
             None => review::warn(&no_match()),

@@ -26,6 +26,7 @@ use wattle_words::language::translated;
 use super::args::RegistryImportArgs;
 use crate::shared::arguments::time_argument::Moment;
 use crate::shared::changes::billing_rules::move_in_start;
+use crate::shared::changes::credit_offer;
 use crate::shared::changes::review::ConfirmedAction;
 use crate::shared::changes::review::Consent;
 use crate::shared::changes::review::Gate;
@@ -228,15 +229,15 @@ pub(super) fn run(
         entries.try_for_each(|entry| writeln!(writer, "{entry}"))
     })?;
     report.check()?;
-    let has_new_tenants = steps().any(|it| matches!(it.action, Action::RegisterParticipant(_)));
-    if has_new_tenants && registry.billing.is_some() && !args.dry_run {
-        let text = tr!(
-            "To let tenants place orders without a deposit, give each a credit limit for one \
-             billing cycle: wattle treasurer credit --all"
-        );
-        inform!("{}", tr!("note: {}", text));
+
+    let new_tenants = Vec::from_iter(steps().filter_map(|step| match &step.action {
+        Action::RegisterParticipant(tenant) => Some(tenant.id),
+        _ => None,
+    }));
+    match key.filter(|_| !args.dry_run) {
+        Some(key) => credit_offer::offer(&new_tenants, !args.yes, &key, &Park::open(settings)?),
+        None => Ok(()),
     }
-    Ok(())
 }
 
 /// A person says which row is the main meter, if the park would have none. A script is warned.
