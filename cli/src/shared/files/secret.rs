@@ -4,12 +4,12 @@
 use std::cell::RefCell;
 use std::fs;
 use std::io::{self, IsTerminal as _, Write as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Once;
 
 use tr::tr;
 use wattle_client::keyfile::{self, KeyFileError};
-use wattle_client::system;
+use wattle_client::{retrying, system};
 use wattle_formats::hash::sha256;
 use wattle_formats::keys::SigningKey;
 use wattle_words::text::printable;
@@ -18,7 +18,7 @@ use zeroize::Zeroizing;
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
-use crate::shared::terminal::question;
+use crate::shared::terminal::{messages, question};
 
 /// A passphrase with fewer bytes is very short. A Chinese character has three.
 const PASSPHRASE_BYTES_MIN: usize = 8;
@@ -67,6 +67,24 @@ pub(crate) fn warn_if_exposed(path: &Path) {
             inform!("{}", tr!("warning: {}", printable(&text)));
         });
     }
+}
+
+/// Keeps the file of a key that has ended under another name.
+pub(crate) fn set_aside(path: &Path, old: &SigningKey) -> Result<(), Failure> {
+    let kept = with_suffix(path, &format!("old-{}", &old.public().to_string()[..8]));
+    retrying::rename(path, &kept).map_err(|error| Failure::file("rename", path, &error))?;
+    let text = tr!(
+        "the old key is no longer valid; its file was saved as {}",
+        kept.display()
+    );
+    inform!("{text}");
+    Ok(())
+}
+
+pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
+    let mut name = path.file_name().unwrap_or_default().to_owned();
+    name.push(format!(".{suffix}"));
+    path.with_file_name(name)
 }
 
 thread_local! {
@@ -161,7 +179,8 @@ pub(crate) fn new_passphrase(
         ));
     }
     let question = format!("{doubt} {}", tr!("Use it anyway?"));
-    if is_doubtful(&first) && question::ask_yes_no(settings, &question) == Some(false) {
+    let consent = || question::ask_yes_no(settings, &question);
+    if is_doubtful(&first) && messages::shown(consent) == Some(false) {
         return new_passphrase(settings, no_passphrase);
     }
 

@@ -21,7 +21,16 @@ pub(crate) fn are_suppressed() -> bool {
 /// Does some work without its messages and questions. It still asks for passphrases, and shows its
 /// failures.
 pub(crate) fn suppressed<T>(work: impl FnOnce() -> T) -> T {
-    let before = IS_SUPPRESSED.replace(true);
+    with_suppression(true, work)
+}
+
+/// Does some work with its messages and questions, also within [`suppressed`].
+pub(crate) fn shown<T>(work: impl FnOnce() -> T) -> T {
+    with_suppression(false, work)
+}
+
+fn with_suppression<T>(is_suppressed: bool, work: impl FnOnce() -> T) -> T {
+    let before = IS_SUPPRESSED.replace(is_suppressed);
     let result = work();
     IS_SUPPRESSED.set(before);
     result
