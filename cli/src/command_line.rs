@@ -78,10 +78,16 @@ pub(crate) enum Command {
     ///
     /// Pins the park and saves the addresses and --ca in login.toml in the data directory. Run it
     /// again to change them. Use a separate --data-dir for each park.
+    ///
+    /// With an invitation's link, in a terminal, it also makes a key with a phone's limits, and
+    /// waits until the office has confirmed its code. A key that is still valid is kept.
     Login {
         /// An invitation's link, or node addresses that are tried in order
         #[arg(value_name = "URL", required = true)]
         addresses: Vec<String>,
+        /// Store the new key unencrypted
+        #[arg(long)]
+        no_passphrase: bool,
     },
     /// Show your month's trading, contracts and balance
     ///

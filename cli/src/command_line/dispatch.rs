@@ -46,7 +46,10 @@ pub(crate) fn run(
 
     match command.unwrap_or(&Command::Status) {
         Command::Status => status::run(settings, output),
-        Command::Login { addresses } => login::run(addresses, settings, output),
+        Command::Login {
+            addresses,
+            no_passphrase,
+        } => login::run(addresses, *no_passphrase, settings, output),
         Command::Buy(args) => order::trade(Side::Buy, args, settings, output),
         Command::Sell(args) => order::trade(Side::Sell, args, settings, output),
         Command::Orders(args) => order::list(args, &Park::open(settings)?, output),

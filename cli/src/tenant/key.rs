@@ -11,7 +11,7 @@ use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::registration::{MeterId, Role};
 
 use crate::shared::client::park::{Park, TENANT_KEY, meter_key};
-use crate::shared::files::secret::{self, make};
+use crate::shared::files::secret::{self, make, set_aside, with_suffix};
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
@@ -77,6 +77,11 @@ pub(crate) fn run(
                 )
             );
             if meter.is_none() {
+                let regulator = tr!(
+                    "A regulator's key is registered with: {}",
+                    "wattle registrar key add KEY --role regulator"
+                );
+                inform!("{regulator}");
                 inform!(
                     "{}",
                     tr!("Do not copy the key file. Create a separate key on each computer.")
@@ -125,17 +130,9 @@ fn rotate(
         recorded.check()?;
         inform!("{}", tr!("The park now accepts only the new key."));
     }
-    let kept = with_suffix(path, &format!("old-{}", &old.public().to_string()[..8]));
-    retrying::rename(path, &kept).map_err(|error| Failure::file("rename", path, &error))?;
+    set_aside(path, &old)?;
     retrying::rename(&new_path, path)
         .map_err(|error| Failure::file("rename", &new_path, &error))?;
-    inform!(
-        "{}",
-        tr!(
-            "the old key is no longer valid; its file was saved as {}",
-            kept.display()
-        )
-    );
     if park
         .client
         .key(&new.public())
@@ -150,10 +147,4 @@ fn rotate(
         );
     }
     show(&new, path.to_owned(), output)
-}
-
-fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
-    let mut name = path.file_name().unwrap_or_default().to_owned();
-    name.push(format!(".{suffix}"));
-    path.with_file_name(name)
 }

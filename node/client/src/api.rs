@@ -66,7 +66,7 @@ pub use extent::{Extent, STALE_HEADER, Sealing, Stage};
 pub use faults::{Fault, FaultCode, Faults};
 pub use gateway::{GATEWAY_CONFIG, GATEWAY_OFFER, GatewayMeter};
 pub use green::{GreenMonth, GreenPark, GreenPoint, GreenSettings};
-pub use invitation::{Invitation, Invitations, JoinRequest};
+pub use invitation::{Invitation, Invitations, JoinProgress, JoinRequest};
 pub use leases::RegisteredLeases;
 pub use log::{LogLine, LogPage};
 pub use market::{

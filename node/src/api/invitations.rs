@@ -10,8 +10,7 @@ use axum::Json;
 use axum::extract::{FromRequestParts, RawQuery, Request, State};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
-use serde::Serialize;
-use wattle_client::api::{Invitation, Invitations, JoinRequest};
+use wattle_client::api::{Invitation, Invitations, JoinProgress, JoinRequest};
 use wattle_formats::browser::browser_key_message;
 use wattle_formats::hex;
 use wattle_formats::keys::PublicKey;
@@ -116,8 +115,9 @@ pub(super) async fn issue(
     let id = format!("{}-{}", api.node, hex::encode(&secret));
     let invitation = Invitation {
         url: format!(
-            "{}/join/{id}",
-            api.public_url.as_deref().unwrap_or(&asked.url)
+            "{}/join/{id}#{}",
+            api.public_url.as_deref().unwrap_or(&asked.url),
+            api.genesis.park()
         ),
         id,
         participant,
@@ -198,19 +198,12 @@ pub(super) async fn cancel(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// What the accepting browser is told.
-#[derive(Debug, Serialize)]
-pub(super) struct AcceptResponse {
-    code: Option<String>,
-    confirmed: bool,
-}
-
 /// `POST /join/{id}/request`. The first key takes the invitation, and repeats the request to poll.
 pub(super) async fn accept(
     State(api): State<Api>,
     PathParameter(id): PathParameter,
     request: Request,
-) -> Result<Json<AcceptResponse>, Failure> {
+) -> Result<Json<JoinProgress>, Failure> {
     let body = body::read(request, REQUEST_BYTES_MAX)
         .await?
         .unwrap_or_default();
@@ -255,10 +248,7 @@ pub(super) async fn accept(
         api.invitations.change(take).await?;
     }
     match &invitation.request {
-        Some(first) if first.key == key => Ok(Json(AcceptResponse {
-            code: invitation.code(),
-            confirmed,
-        })),
+        Some(first) if first.key == key => Ok(Json(JoinProgress::of(&invitation, confirmed))),
         _ => Err(unavailable()),
     }
 }

@@ -1,9 +1,12 @@
-//! `wattle login`: pins a park and saves its addresses.
+//! `wattle login`: pins a park, saves its addresses, and accepts an invitation.
+
+mod invitation;
 
 use serde::Serialize;
 use tr::tr;
 use wattle_client::roster::Roster;
 use wattle_formats::hash::Hash;
+use wattle_words::terminal::paragraph;
 use wattle_words::text::one_line;
 
 use super::status;
@@ -12,9 +15,7 @@ use crate::shared::client::park::Park;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
-
-/// An invitation's link is a node's address, this path and the invitation's ID.
-const INVITATION_PATH: &str = "/join/";
+use invitation::Link;
 
 #[derive(Debug, Serialize)]
 struct LoginSummary<'a> {
@@ -26,14 +27,20 @@ struct LoginSummary<'a> {
 
 pub(crate) fn run(
     typed: &[String],
+    no_passphrase: bool,
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let is_invited = typed.iter().any(|it| it.contains(INVITATION_PATH));
-    let node_of = |link: &String| link.split(INVITATION_PATH).next().map(str::to_owned);
-    let urls = &Vec::from_iter(typed.iter().filter_map(node_of))[..];
-
+    let link = typed
+        .iter()
+        .find_map(|text| Link::parse(text))
+        .transpose()?;
+    let urls = &Vec::from_iter(typed.iter().map(|text| invitation::node_of(text)))[..];
     let new = settings.with_urls(urls);
+    if let Some(link) = &link {
+        link.check_park(&new)?;
+    }
+
     let park = Park::open(&new)?;
     let summary = LoginSummary {
         park: park.genesis.park(),
@@ -56,25 +63,15 @@ pub(crate) fn run(
         name,
         urls.join(", ")
     );
-    let next = match status::key_file(settings)? {
-        key if is_invited => steps_after_invitation(key.is_some()),
-        Some(_) => tr!("next: wattle status"),
-        None => tr!("next: wattle key new"),
-    };
-    output.print(&summary, |writer| writeln!(writer, "{done}\n{next}"))
-}
-
-fn steps_after_invitation(has_key: bool) -> String {
-    tr!(
-        "The invitation itself is for a phone or a browser. This program has its own key:\n\
-         1. Run this command, and send the key that it prints to the park office:\n     {0}\n\
-         2. The office registers it under your tenant name:\n     \
-         wattle registrar key add KEY --tenant NAME\n\
-         3. Then see your account:\n     wattle status",
-        if has_key {
-            "wattle key show"
-        } else {
-            "wattle key new"
+    let next = match (&link, status::key_file(settings)?) {
+        (Some(link), _) => link.accept(no_passphrase, &park)?,
+        (None, Some(_)) => tr!("next: wattle status"),
+        (None, None) => {
+            tr!("next: ask the park office for an invitation, and run: wattle login LINK")
         }
-    )
+    };
+    output.print(&summary, |writer| {
+        writeln!(writer, "{done}")?;
+        paragraph(writer, &next)
+    })
 }

@@ -12,7 +12,7 @@ use wattle_market::interval::Timestamp;
 pub struct Invitation {
     /// The node's ID, a hyphen and 128 random bits in hex.
     pub id: String,
-    /// The link for the QR code.
+    /// The link for the QR code. The park's ID follows a `#`, unless the node is older than 0.10.
     pub url: String,
     /// The invited tenant; null for an office browser.
     pub participant: Option<ParticipantId>,
@@ -35,6 +35,33 @@ pub struct JoinRequest {
     pub label: String,
 }
 
+/// The node's answer to a [`JoinRequest`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct JoinProgress {
+    /// The digits that the office must be told.
+    pub code: Option<String>,
+    /// Whether the key is in the ledger.
+    pub confirmed: bool,
+}
+
+impl JoinProgress {
+    /// The progress of an invitation that a device has accepted.
+    pub fn of(invitation: &Invitation, confirmed: bool) -> JoinProgress {
+        let code = invitation.code();
+        JoinProgress { code, confirmed }
+    }
+}
+
+impl JoinRequest {
+    /// The six digits with which the office confirms this request for an invitation's ID.
+    pub fn code(&self, invitation: &str) -> String {
+        let hash = sha256(&[b"wattle/join-code/v0\n", &self.key.0, invitation.as_bytes()]);
+        let number = u64::from_be_bytes(std::array::from_fn(|place| hash.0[place]));
+        format!("{:06}", number % 1_000_000)
+    }
+}
+
 /// `GET /v1/invitations`.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,10 +73,7 @@ pub struct Invitations {
 impl Invitation {
     /// The six digits that the browser shows. They depend on the invitation and the browser's key.
     pub fn code(&self) -> Option<String> {
-        let key = self.request.as_ref()?.key;
-        let hash = sha256(&[b"wattle/join-code/v0\n", &key.0, self.id.as_bytes()]);
-        let number = u64::from_be_bytes(*hash.0.first_chunk()?);
-        Some(format!("{:06}", number % 1_000_000))
+        Some(self.request.as_ref()?.code(&self.id))
     }
 
     /// The request, if `typed` is its code. Spaces, hyphens and full-width digits are accepted.

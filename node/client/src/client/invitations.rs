@@ -1,11 +1,15 @@
-//! Invitations. All requests need credentials.
+//! Invitations. Whoever manages them needs credentials, and whoever accepts one needs none.
 
 use std::time::Duration;
 
 use wattle_formats::registration::ParticipantId;
+use wattle_formats::{codec, hex};
 
 use super::{Client, ClientError, Response};
-use crate::api::{Invitation, Invitations};
+use crate::api::{Invitation, Invitations, JoinProgress, JoinRequest};
+
+/// On an invitation's page, the encoded holder follows this place for the key in a proof's message.
+const KEY_PLACEHOLDER: &str = "{key}";
 
 impl Client {
     /// Invites a tenant's browser, or without a participant an office browser.
@@ -29,5 +33,27 @@ impl Client {
     pub fn cancel_invitation(&self, id: &str) -> Result<(), ClientError> {
         let target = format!("/v1/invitations/{id}/cancel");
         self.post(&target, true, &[], Duration::ZERO, Response::empty)
+    }
+
+    /// The tenant whom an invitation is for, as its page states it. `None` stands for the office.
+    pub fn invited_tenant(&self, id: &str) -> Result<Option<ParticipantId>, ClientError> {
+        self.get(&format!("/join/{id}"), false, |page| {
+            let page = std::str::from_utf8(&page.body)?;
+            let encoded = page
+                .rsplit_once(KEY_PLACEHOLDER)
+                .and_then(|(_, rest)| rest.split('"').next());
+            Ok(codec::decode(&hex::decode(encoded.unwrap_or_default())?)?)
+        })
+    }
+
+    /// Accepts an invitation. Repeating the request shows whether the office has confirmed it.
+    pub fn accept_invitation(
+        &self,
+        id: &str,
+        request: &JoinRequest,
+    ) -> Result<JoinProgress, ClientError> {
+        let body = serde_json::to_vec(request).expect("a request is plain JSON");
+        let target = format!("/join/{id}/request");
+        self.post(&target, false, &body, Duration::ZERO, Response::json)
     }
 }

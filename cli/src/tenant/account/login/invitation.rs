@@ -1,0 +1,232 @@
+//! Accepts an invitation as a phone does. Whoever relays the request could match its six digits, so
+//! the link names the park, and the key that results has a phone's limits.
+
+use tr::tr;
+use wattle_client::ClientError;
+use wattle_client::api::JoinRequest;
+use wattle_formats::browser::browser_key_message;
+use wattle_formats::hash::Hash;
+use wattle_formats::hex;
+use wattle_formats::keys::SigningKey;
+use wattle_formats::registration::Role;
+use wattle_words::text::one_line;
+
+use crate::shared::changes::review::warn;
+use crate::shared::client::market::{POLL_PAUSE, outlast_outage};
+use crate::shared::client::park::{Park, TENANT_KEY};
+use crate::shared::client::trust::{self, GENESIS_FILE};
+use crate::shared::files::secret;
+use crate::shared::files::settings::Settings;
+use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::question;
+use crate::tenant::account::status;
+
+/// A link is a node's address, this path, the invitation's ID, `#` and the park's ID.
+const PATH: &str = "/join/";
+
+pub(super) struct Link {
+    id: String,
+    /// A node before version 0.10 does not state it.
+    park: Option<Hash>,
+}
+
+/// The node's address in a link, or an address itself.
+pub(super) fn node_of(text: &str) -> String {
+    text.split_once(PATH)
+        .map_or(text, |(node, _)| node)
+        .to_owned()
+}
+
+impl Link {
+    /// `None` if the text is only an address.
+    pub(super) fn parse(text: &str) -> Option<Result<Link, Failure>> {
+        let (_, rest) = text.trim().split_once(PATH)?;
+        let (id, park) = match rest.split_once('#') {
+            Some((id, park)) => (id, Some(hex::decode_array(park).map(Hash))),
+            None => (rest, None),
+        };
+        let is_id = id
+            .chars()
+            .all(|sign| sign.is_ascii_hexdigit() || sign == '-');
+
+        Some(match park.transpose() {
+            Ok(park) if is_id => Ok(Link {
+                id: id.to_owned(),
+                park,
+            }),
+            _ => Err(Failure::usage(
+                tr!("the invitation's link is incomplete"),
+                tr!("copy all of it again"),
+            )),
+        })
+    }
+
+    /// Pins the park only if it is the one that the link names.
+    pub(super) fn check_park(&self, settings: &Settings) -> Result<(), Failure> {
+        let path = settings.data_dir()?.join(GENESIS_FILE);
+        let Some(named) = self.park else {
+            if !path.exists() {
+                warn(&tr!(
+                    "this link does not name its park, so compare the park's ID with the office's"
+                ));
+            }
+            return Ok(());
+        };
+
+        if path.exists() {
+            if trust::read_genesis(&path)?.park() == named {
+                return Ok(());
+            }
+            return Err(Failure::new(
+                Exit::Failure,
+                tr!(
+                    "this invitation is for another park than {}",
+                    path.display()
+                ),
+                tr!("choose another --data-dir"),
+            ));
+        }
+
+        let trusted = trust::of_external_server(settings.ca.as_deref())?;
+        let client = settings.connect(settings.urls()?)?.with_trust(trusted);
+        let genesis = client.discover()?;
+        if genesis.park() != named {
+            return Err(Failure::new(
+                Exit::Verification,
+                tr!("another park answers at this address than the one that issued the invitation"),
+                tr!("connect to the park's own network, and tell the park office if this persists"),
+            ));
+        }
+        trust::pin(&path, genesis).map(drop)
+    }
+
+    /// Gets a key authorized, unless this computer has a valid one. Returns what to tell the user.
+    pub(super) fn accept(&self, no_passphrase: bool, park: &Park<'_>) -> Result<String, Failure> {
+        let settings = park.settings;
+        if !question::is_possible(settings) {
+            return Ok(tr!(
+                "To accept the invitation, repeat this command in a terminal."
+            ));
+        }
+
+        let path = settings.key_path(TENANT_KEY)?;
+        let present = status::key_file(settings)?.filter(|file| file.is_file());
+        let present = match present {
+            Some(file) if file != path => return Ok(unused()),
+            Some(file) => Some(secret::read_key(settings, &file)?),
+            None => None,
+        };
+        let present = present.map(|key| Ok::<_, Failure>((standing(&key, park)?, key)));
+        let present = present.transpose()?;
+        if matches!(present, Some((Standing::Valid, _))) {
+            return Ok(unused());
+        }
+
+        let Some(tenant) = park.client.invited_tenant(&self.id).map_err(unavailable)? else {
+            return Err(Failure::usage(
+                tr!("this invitation is for the park's staff"),
+                tr!("open it in a browser"),
+            ));
+        };
+        let key = match present {
+            // An interrupted login continues with its key.
+            Some((Standing::Unregistered, key)) => key,
+            ended => {
+                ended.map_or(Ok(()), |(_, old)| secret::set_aside(&path, &old))?;
+                secret::make(settings, &path, no_passphrase)?
+            }
+        };
+
+        let message = browser_key_message(&park.genesis.park(), &key.public(), Some(tenant));
+        self.await_confirmation(
+            &JoinRequest {
+                key: key.public(),
+                proof: key.sign(&message),
+                label: tr!("Command line"),
+            },
+            park,
+        )?;
+
+        let tenants = park.private_client(key).registry()?.participants;
+        let own = tenants.iter().find(|participant| participant.id == tenant);
+        Ok(tr!(
+            "You have joined as {}, with a phone's limits. Next: wattle status",
+            own.map_or_else(|| format!("#{tenant}"), |own| one_line(&own.name))
+        ))
+    }
+
+    fn await_confirmation(&self, request: &JoinRequest, park: &Park<'_>) -> Result<(), Failure> {
+        let send = || {
+            outlast_outage(
+                || tr!("No node answers. Waiting to continue."),
+                || park.client.accept_invitation(&self.id, request),
+            )
+            .map_err(unavailable)
+        };
+        send()?;
+
+        // The node's own digits would prove nothing about this key.
+        let code = request.code(&self.id);
+        let text = tr!(
+            "Give the park office this code, in person or by phone: {0} {1}",
+            &code[..3],
+            &code[3..]
+        );
+        inform!("{text}");
+        inform!(
+            "{}",
+            tr!(
+                "Waiting for the office. You can also press Ctrl-C, and repeat this command later."
+            )
+        );
+        while !send()?.confirmed {
+            std::thread::sleep(POLL_PAUSE);
+        }
+        Ok(())
+    }
+}
+
+/// What the park makes of a key.
+enum Standing {
+    Unregistered,
+    Valid,
+    /// It is revoked or has expired.
+    Ended,
+}
+
+fn standing(key: &SigningKey, park: &Park<'_>) -> Result<Standing, Failure> {
+    let registered = match park.client.key(&key.public()) {
+        Err(error) if has_status(&error, 404) => return Ok(Standing::Unregistered),
+        registered => registered?,
+    };
+    if registered.revoked.is_some() {
+        return Ok(Standing::Ended);
+    }
+
+    // Only a phone's key expires, and it is a tenant's, who may list its own.
+    let is_tenants = matches!(registered.role, Role::Tenant(_));
+    match park.private_client(key.clone()).browser_keys() {
+        Err(error) if has_status(&error, 403) && is_tenants => Ok(Standing::Ended),
+        Err(error) if !has_status(&error, 403) => Err(error.into()),
+        _ => Ok(Standing::Valid),
+    }
+}
+
+fn has_status(error: &ClientError, status: u16) -> bool {
+    matches!(error, ClientError::Problem(problem) if problem.status == status)
+}
+
+fn unused() -> String {
+    tr!("This computer already has a valid key, and keeps it. Next: wattle status")
+}
+
+fn unavailable(error: ClientError) -> Failure {
+    if error.is_outage() {
+        return error.into();
+    }
+    Failure::new(
+        Exit::Failure,
+        tr!("this invitation is used, has expired, or was cancelled"),
+        tr!("ask the park office for a new one"),
+    )
+}
