@@ -1,5 +1,7 @@
 //! `wattle book`: the open orders of the coming periods, or of one interval.
 
+mod results;
+
 use std::io::{self, Write};
 
 use clap::Args as ClapArgs;
@@ -9,11 +11,12 @@ use wattle_client::ClientError;
 use wattle_client::api::{Book, BookPeriod, Level, OrderBooks, Status};
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::registration::MarketMode;
-use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::interval::DeliveryInterval;
 use wattle_reports::offers::period_text;
 use wattle_words::moment::minute_text;
 use wattle_words::shown;
 use wattle_words::table::Table;
+use wattle_words::terminal::line;
 
 use crate::shared::arguments::time_argument::TimeRange;
 use crate::shared::client::market::{POLL_PAUSE, outlast_outage};
@@ -21,6 +24,7 @@ use crate::shared::client::park::Park;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
+use results::{Outcome, Results};
 
 /// `wattle book`.
 #[derive(Debug, ClapArgs)]
@@ -30,7 +34,7 @@ pub(crate) struct BookArgs {
     #[arg(long, visible_alias = "at", value_name = "TIME")]
     pub(crate) interval: Option<TimeRange>,
 
-    /// Show the book again whenever it changes
+    /// Show the book again whenever it changes, and each interval's auction and pool
     #[arg(short, long)]
     pub(crate) follow: bool,
 }
@@ -41,6 +45,9 @@ struct Report {
     #[serde(flatten)]
     book: Book,
     periods: Vec<BookPeriod>,
+    /// The auctions and pools that have cleared since the last report of `--follow`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    results: Vec<Outcome>,
     /// Whether only that interval is shown.
     #[serde(skip)]
     is_single: bool,
@@ -65,44 +72,40 @@ pub(crate) fn run(
         Report::read(first, later, &park)
     };
 
-    let mut report = read(&park.status)?;
     if !args.follow {
+        let report = read(&park.status)?;
         return output.print(&report, |writer| report.write(writer, &park));
     }
 
-    let mut time = park.status.park_time_ms;
+    let chosen = range.map(|(first, later)| (first, first.plus(later)));
+    let mut results = Results::new(&park.status, chosen);
+    let mut shown: Option<Report> = None;
     loop {
-        output.update(&report, |writer| {
-            writeln!(
-                writer,
-                "{}",
-                tr!("As of {}", minute_text(time, park.offset()))
-            )?;
-            report.write(writer, &park)?;
-            writeln!(writer)
-        })?;
-        (report, time) = next_change(&report, read, &park)?;
-    }
-}
-
-/// Waits until the book differs from `shown`, and returns it with the park time.
-fn next_change(
-    shown: &Report,
-    read: impl Fn(&Status) -> Result<Report, ClientError>,
-    park: &Park<'_>,
-) -> Result<(Report, Timestamp), ClientError> {
-    loop {
-        std::thread::sleep(POLL_PAUSE);
         let (report, time) = outlast_outage(
             || tr!("No node answers. Waiting to continue."),
             || {
                 let status = park.client.status()?;
-                Ok((read(&status)?, status.park_time_ms))
+                let mut report = read(&status)?;
+                report.results = results.next(&status, &park)?;
+                Ok((report, status.park_time_ms))
             },
         )?;
-        if report.differs_from(shown) {
-            return Ok((report, time));
+
+        let has_changed = shown.is_none_or(|shown| report.differs_from(&shown));
+        if has_changed || !report.results.is_empty() {
+            output.update(&report, |writer| {
+                let mut results = report.results.iter();
+                results.try_for_each(|result| line(writer, &result.text(&park)))?;
+                if has_changed {
+                    line(writer, &tr!("As of {}", minute_text(time, park.offset())))?;
+                    report.write(writer, &park)?;
+                    writeln!(writer)?;
+                }
+                Ok(())
+            })?;
         }
+        shown = Some(report);
+        std::thread::sleep(POLL_PAUSE);
     }
 }
 
@@ -123,6 +126,7 @@ impl Report {
         Ok(Report {
             book,
             periods,
+            results: Vec::new(),
             is_single,
         })
     }
