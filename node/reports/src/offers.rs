@@ -18,6 +18,9 @@ use crate::schedule::time;
 /// Less than this in an interval is not worth an order.
 const QUANTITY_MIN: WattHours = WattHours(1_000);
 
+/// One rainy day must not stand for what the pool usually supplies.
+const COMPARABLE_DAYS_MIN: usize = 3;
+
 /// Energy that is offered below what a point pays without an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
@@ -156,7 +159,7 @@ impl<'a> Buyer<'a> {
 
     /// The lowest mean price that the point paid for its cheapest `quantity`, on the days with this
     /// interval's grid prices. An order takes its energy out of the pool, so it replaces that part
-    /// first. `None` without such a day, because ratings do not show what the pool would charge.
+    /// first. `None` without several such days, because ratings do not show what the pool charges.
     fn usual_price(
         &self,
         at: DeliveryInterval,
@@ -181,6 +184,9 @@ impl<'a> Buyer<'a> {
             Price(grid.0 - narrow(saved / i128::from(quantity.0)))
         };
         let days = self.pool?.comparable(at, registry, genesis);
+        if days.len() < COMPARABLE_DAYS_MIN {
+            return None;
+        }
         days.into_iter().map(mean_price).min()
     }
 }
