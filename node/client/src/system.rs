@@ -19,10 +19,10 @@ use unix as native;
 use windows as native;
 
 pub use native::{
-    CAN_RUN_NODES, SHELL_EXPANDS_PATTERNS, copy_owner, create_new, data_home, detach,
+    CAN_RUN_NODES, SHELL_EXPANDS_PATTERNS, copy_owner, create_new, current_user, data_home, detach,
     discard_typed_input, disk_of, enable_escape_codes, exit_on_signals_as_init, has_own_console,
     inode_of, is_private, lock_directory, mode_of, owner_of, replace_process, return_root_files,
-    sudo_data_home, sync_directory, terminate, uptime_ms, with_large_stack,
+    sudo_data_home, sudo_user, sync_directory, terminate, uptime_ms, with_large_stack,
 };
 pub(crate) use native::{connect_local, create_private_directory, is_held};
 

@@ -16,6 +16,7 @@ mod restore;
 mod rewind;
 mod sudo;
 mod summary;
+mod units;
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -26,10 +27,10 @@ use serde::de::DeserializeOwned;
 use tr::tr;
 use wattle_client::api::Status;
 use wattle_client::{Client, system};
-use wattle_formats::registration::ParticipantId;
+use wattle_formats::registration::{NodeId, ParticipantId};
+use wattle_words::shown;
 use wattle_words::terminal::line;
 
-use crate::operator::node::join::service::{self, SERVICE_DIR};
 use crate::shared::changes::review::derived;
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
 use crate::shared::files::secret;
@@ -70,6 +71,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let office = sudo::office_directory(args, settings)?;
+    sudo::continue_as_user(args, &office)?;
     let settings = &settings.in_directory(&office);
     let is_verbose = output.is_verbose();
     let setup = |progress: Progress| Setup {
@@ -97,7 +99,14 @@ pub(crate) fn run(
         };
     }
 
-    check_programs(args)?;
+    process::check_program()?;
+    let is_packaged = saved
+        .as_ref()
+        .is_some_and(|saved| saved.progress.is_service);
+    if args.service && !is_packaged && !sudo::moves_node(&office) {
+        units::check(&office)?;
+    }
+
     let prepared = || {
         match (&args.restore, &saved) {
             (Some(from), _) => restore::run(from, args, saved.as_ref(), settings)?,
@@ -117,17 +126,12 @@ fn lock(office: &Path) -> Result<File, Failure> {
     system::lock_directory(office).map_err(|error| Failure::file("read", office, &error))
 }
 
-fn check_programs(args: &SetupArgs) -> Result<(), Failure> {
-    process::check_program()?;
-    let directory = Path::new(SERVICE_DIR);
-    if args.service && !(service::is_packaged(directory) && directory.read_dir().is_ok()) {
-        return Err(Failure::new(
-            Exit::Failure,
-            tr!("the service needs systemd, the package wattle-node, and sudo"),
-            tr!("install the package and use sudo, or leave out --service"),
-        ));
-    }
-    Ok(())
+/// The node that setup runs in this data directory, unless it starts with the computer.
+pub(in crate::operator) fn desktop_node(settings: &Settings) -> Result<Option<NodeId>, Failure> {
+    let office = settings.data_dir()?;
+    let desktop =
+        Progress::read(office)?.filter(|saved| !saved.is_service && !units::serve(office));
+    Ok(desktop.map(|saved| saved.node))
 }
 
 impl Setup<'_> {
@@ -140,6 +144,7 @@ impl Setup<'_> {
         let is_restored = self.progress.restored_until_ms.is_some();
         let has_new_keys = !self.progress.has_defaults || args.forgot_passphrase.is_some();
         let needs_keys = is_attended || is_restored || has_new_keys;
+        let earlier_backup = self.progress.backup.clone();
         let is_backup_chosen = self.choose_backup(args.backup.as_deref())?;
         let key_file = args
             .recovery_key
@@ -156,6 +161,9 @@ impl Setup<'_> {
         if needs_keys {
             unlock(self.given)?;
         }
+        if args.service && !self.progress.is_service {
+            self.install_units()?;
+        }
         inform!("{}", tr!("Starting the park…"));
         let mut node = self.start(is_new, is_attended)?;
         self.complete(&mut node)?;
@@ -171,6 +179,13 @@ impl Setup<'_> {
             summary.tenant_invitations = messages::suppressed(|| self.invite_tenants(client))?;
         }
         summary.backup = self.back_up();
+        if summary
+            .backup
+            .as_ref()
+            .is_some_and(|backup| !backup.is_current)
+        {
+            self.return_to_backup(earlier_backup)?;
+        }
         output.print(&summary, |writer| summary.write(writer))?;
         let Some(client) = client.filter(|_| is_attended) else {
             if summary.invitation.is_some() {
@@ -193,6 +208,24 @@ impl Setup<'_> {
         self.check_mark().and(ended)
     }
 
+    /// Fails if a folder that does not work was to replace `earlier`, which the park then keeps.
+    fn return_to_backup(&mut self, earlier: Option<PathBuf>) -> Result<(), Failure> {
+        let Some(earlier) = earlier.filter(|path| !self.is_backup_at(path)) else {
+            return Ok(());
+        };
+        let what = tr!(
+            "the park is running, and its backup stays in {}",
+            shown::path(&earlier)
+        );
+        self.progress.backup = Some(earlier);
+        self.save()?;
+        Err(Failure::new(
+            Exit::Failure,
+            what,
+            tr!("choose another directory for --backup"),
+        ))
+    }
+
     /// Puts the park's files in place. Returns whether its node's certificate is new.
     fn prepare(&mut self, is_backup_chosen: bool) -> Result<bool, Failure> {
         self.move_node_to_service()?;
@@ -213,7 +246,8 @@ impl Setup<'_> {
         }
 
         // The keeper stops the node after a last round, so the terminal must not stop it first.
-        let has_keeper = self.progress.backup.is_some();
+        let can_grow = is_attended && self.address.host.is_some() && !self.progress.is_service;
+        let has_keeper = self.progress.backup.is_some() || can_grow;
         let settings = self.node_settings();
         let start = || Node::start(self.progress.node, settings, is_attended && !has_keeper);
         let mut node = messages::suppressed(start)?;
@@ -310,7 +344,9 @@ impl Setup<'_> {
 
     fn summary(&self, node: &Node, client: Option<&Client>) -> Result<Summary, Failure> {
         let billing = client.map(|it| it.billing(None)).transpose()?.flatten();
-        let lifetime = match (self.progress.is_service, node.is_attached) {
+        let is_service = self.progress.is_service || units::serve(&self.office);
+        let is_ending = node.is_attached && !process::has_other_nodes(&self.node_settings());
+        let lifetime = match (is_service, is_ending) {
             (true, _) => Lifetime::Service,
             (_, true) => Lifetime::Command,
             _ if node.is_own() => Lifetime::Background,

@@ -72,8 +72,12 @@ pub(crate) fn numbered<T: Copy>(typed: &str, choices: &[(String, T)]) -> Result<
 
 /// Whether someone at a terminal can be asked, and can see what the question is about.
 pub(crate) fn is_possible(settings: &Settings) -> bool {
-    let has_terminal = io::stdin().is_terminal() && io::stderr().is_terminal();
-    has_terminal && !settings.no_input && !messages::are_suppressed()
+    has_terminal(settings) && !messages::are_suppressed()
+}
+
+/// Whether someone is at a terminal, where another program can ask its own question.
+pub(crate) fn has_terminal(settings: &Settings) -> bool {
+    io::stdin().is_terminal() && io::stderr().is_terminal() && !settings.no_input
 }
 
 /// A path as it is typed or dragged into a terminal, where no shell removes quotes or expands `~`.

@@ -110,13 +110,20 @@ pub fn data_home(variable: impl Fn(&str) -> Option<OsString>) -> Option<PathBuf>
         .or_else(|| Some(PathBuf::from(variable("HOME")?).join(".local/share")))
 }
 
+/// The number of the user who runs this process, where the system has one.
+pub fn current_user() -> Option<u32> {
+    Some(geteuid().as_raw())
+}
+
+/// Under `sudo`, the number of the user who typed the command.
+pub fn sudo_user() -> Option<u32> {
+    let id = std::env::var("SUDO_UID").ok()?.parse().ok()?;
+    (geteuid().is_root() && id != 0).then_some(id)
+}
+
 /// Under `sudo`, the default [`data_home`] of the user who typed the command.
 pub fn sudo_data_home() -> Option<PathBuf> {
-    let id = Uid::from_raw(std::env::var("SUDO_UID").ok()?.parse().ok()?);
-    if !geteuid().is_root() || id.is_root() {
-        return None;
-    }
-    let home = User::from_uid(id).ok()??.dir;
+    let home = User::from_uid(Uid::from_raw(sudo_user()?)).ok()??.dir;
     data_home(|name| (name == "HOME").then(|| home.clone().into()))
 }
 

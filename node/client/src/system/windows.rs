@@ -92,6 +92,16 @@ pub fn sudo_data_home() -> Option<PathBuf> {
     None
 }
 
+/// Windows has no numbered users.
+pub fn current_user() -> Option<u32> {
+    None
+}
+
+/// Windows has no `sudo`.
+pub fn sudo_user() -> Option<u32> {
+    None
+}
+
 /// Makes the console interpret escape codes, and returns whether it does.
 pub fn enable_escape_codes() -> bool {
     anstyle_query::windows::enable_ansi_colors() == Some(true)

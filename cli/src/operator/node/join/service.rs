@@ -6,7 +6,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use tr::tr;
-use wattle_client::api::Status;
+use wattle_client::api::{GATEWAY_OFFER, Status};
 use wattle_formats::registration::NodeId;
 
 use crate::shared::files::folder;
@@ -55,6 +55,21 @@ pub(in crate::operator) fn start(id: NodeId, settings: &Settings) -> Result<Stri
         std::thread::sleep(Duration::from_millis(250));
     }
     Err(failed(tr!("node {} does not answer as a member", id)))
+}
+
+/// Starts the packaged gateway, if `offer` is its own. Returns what to tell the user.
+pub(super) fn start_gateway(offer: &Path, data: &Path) -> Result<String, Failure> {
+    if !is_packaged(data) || offer != Path::new(GATEWAY_OFFER) {
+        return Ok(tr!(
+            "Start the gateway: {}",
+            "wattle-gateway run --config FILE"
+        ));
+    }
+    systemctl("enable", "wattle-gateway")?;
+    systemctl("restart", "wattle-gateway")?;
+    Ok(tr!(
+        "The gateway has started, and reports once the office has adopted its meters."
+    ))
 }
 
 /// Stops the node and its backup.
@@ -131,7 +146,11 @@ pub(in crate::operator) fn status(settings: &Settings) -> Option<Status> {
 }
 
 pub(in crate::operator) fn is_packaged(data: &Path) -> bool {
-    data == Path::new(SERVICE_DIR) && Path::new("/run/systemd/system").exists()
+    data == Path::new(SERVICE_DIR) && has_systemd()
+}
+
+pub(in crate::operator) fn has_systemd() -> bool {
+    Path::new("/run/systemd/system").exists()
 }
 
 pub(in crate::operator) fn systemctl(verb: &str, unit: &str) -> Result<(), Failure> {

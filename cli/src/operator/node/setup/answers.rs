@@ -1,12 +1,12 @@
 //! The questions of `wattle setup`, and the file that keeps their answers and its progress.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_client::clock::wall_ms;
-use wattle_client::roster::{host_and_port, is_own_address};
+use wattle_client::roster::{host_and_port, is_own_address, source_toward};
 use wattle_defaults::park::UTC_OFFSET_MINUTES;
 use wattle_defaults::province::Province;
 use wattle_formats::keys::PublicKey;
@@ -16,6 +16,7 @@ use wattle_market::units::Price;
 use wattle_words::{amount, display_name, moment, shown};
 
 use super::args::{Answer, FirstMonth, SetupArgs};
+use super::sudo;
 use crate::operator::node::args::NodeInitArgs;
 use crate::operator::node::join::service::SERVICE_DIR;
 use crate::shared::client::park::REGISTRAR_KEY;
@@ -37,6 +38,7 @@ const PORTS_TRIED: u16 = 100;
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Progress {
     pub(super) park: ParkAnswers,
+    /// Whether the packaged service runs the node, in its own directory.
     pub(super) is_service: bool,
     /// Where the node is to listen.
     pub(super) address: Address,
@@ -127,7 +129,7 @@ impl Progress {
                 Progress::new(park, Address::ask(args, None, settings)?)
             }
         };
-        progress.is_service |= args.service;
+        progress.is_service |= args.service && sudo::moves_node(office);
         Ok(progress)
     }
 
@@ -405,13 +407,11 @@ fn find_host(earlier: Option<String>, settings: &Settings) -> Option<String> {
         .or_else(|| question::until_valid(settings, &prompt, typed))
 }
 
-/// This computer's address on its default route. Connecting a UDP socket sends nothing.
+/// This computer's address on its default route.
 fn routed_address() -> Option<String> {
     const DOCUMENTATION_ADDRESS: (Ipv4Addr, u16) = (Ipv4Addr::new(192, 0, 2, 1), 9);
 
-    let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).ok()?;
-    socket.connect(DOCUMENTATION_ADDRESS).ok()?;
-    Some(socket.local_addr().ok()?.ip().to_string())
+    Some(source_toward(DOCUMENTATION_ADDRESS.into())?.to_string())
 }
 
 fn free_port(usual: u16) -> u16 {

@@ -74,7 +74,7 @@ pub(crate) struct SetupArgs {
     #[arg(long, conflicts_with_all = ["start", "service"])]
     pub(crate) practice: bool,
 
-    /// Run the node as the packaged service, which starts with the computer; needs sudo
+    /// Run the node and its backup as services, which start with the computer; asks for sudo
     #[arg(long)]
     pub(crate) service: bool,
 

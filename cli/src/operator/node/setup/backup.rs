@@ -148,6 +148,7 @@ impl Setup<'_> {
             folder: folder.path.clone(),
             is_current: false,
             is_on_same_disk: system::disk_of(&folder.path) == system::disk_of(&self.node),
+            needs_sudo: self.progress.is_service,
             unencrypted_keys: Vec::new(),
         };
 

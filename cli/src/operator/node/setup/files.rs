@@ -75,6 +75,11 @@ impl Setup<'_> {
 
     /// A node that has lost its keys must be restored, and not made again.
     fn check_node(&self) -> Result<(), Failure> {
+        if self.progress.is_service && self.node.join(RECORD_FILE).try_exists().is_err() {
+            let what = tr!("the packaged service runs this park, and only root can manage it");
+            return Err(Failure::new(Exit::Failure, what, "sudo wattle setup"));
+        }
+
         let own = folder::read(&self.office.join(GENESIS_FILE))?;
         let is_foreign = fs::read(self.node.join(GENESIS_FILE)).is_ok_and(|it| it != own);
         if self.node.join(RECORD_FILE).exists() && !is_foreign {
@@ -84,11 +89,7 @@ impl Setup<'_> {
         let backup = self.progress.backup.as_ref();
         let backup = backup.map_or_else(|| "DIR".to_owned(), shown::path);
         let next = if self.progress.is_service {
-            tr!(
-                "repeat this command with sudo, or restore the park: sudo wattle setup --restore \
-                 {}",
-                backup
-            )
+            tr!("restore the park: sudo wattle setup --restore {}", backup)
         } else {
             tr!("restore the park: wattle setup --restore {}", backup)
         };

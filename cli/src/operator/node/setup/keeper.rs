@@ -1,19 +1,21 @@
 //! The process that keeps the backup folder current for as long as the node runs.
 //!
 //! It is detached from the terminal. If the park is to stop with the command, its input is a pipe
-//! from that command, so that it can save a last round however the command ends.
+//! from that command, so that it can save a last round however the command ends. It then stops the
+//! node too, unless other nodes have joined by then.
 
 use std::fs::File;
 use std::io::{self, Write as _};
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::mpsc;
 
 use wattle_client::system;
 
-use super::Setup;
 use super::answers::Progress;
 use super::backup::Rounds;
 use super::process::{self, Node};
+use super::{Setup, units};
 use crate::shared::exports::backup::FOLLOW_PAUSE;
 use crate::shared::files::folder;
 use crate::shared::terminal::failure::Failure;
@@ -30,12 +32,14 @@ impl Setup<'_> {
         if !node.is_own() && process::is_locked(&path) {
             return Ok(());
         }
+        if units::serve(&self.office) {
+            return units::start(units::BACKUP, self.given);
+        }
         self.stop_keeper()?;
 
         let started = || {
             // The keeper inherits the lock as its output, so it holds it from its first moment.
-            let mut lock = File::create(&path)?;
-            lock.lock()?;
+            let mut lock = take_lock(&path)?;
             let mut command = self.keeper_command(node.is_attached)?;
             let keeper = command.stdout(lock.try_clone()?).spawn()?;
             writeln!(lock, "{}", keeper.id()).map(|()| keeper)
@@ -69,6 +73,10 @@ impl Setup<'_> {
 
     /// The keeper's own work. The command that started it runs the first round.
     pub(super) fn keep_backup(&mut self, is_attached: bool) -> Result<(), Failure> {
+        // No command has handed its lock to the keeper that systemd starts.
+        let is_unit = units::serve(&self.office);
+        let _lock = is_unit.then(|| self.lock_as_keeper()).transpose()?;
+
         let (sender, closed) = mpsc::channel();
         if is_attached {
             let sender = sender.clone();
@@ -81,6 +89,7 @@ impl Setup<'_> {
         }
 
         let mut rounds: Option<Rounds> = None;
+        let mut is_awaited = is_attached || is_unit;
         loop {
             let closing = closed.recv_timeout(FOLLOW_PAUSE).ok();
             let Some(progress) = Progress::read(&self.office)? else {
@@ -91,12 +100,19 @@ impl Setup<'_> {
             if let Err(failure) = self.check_mark() {
                 return process::stop(&self.node_settings()).and(Err(failure));
             }
-            if closing.is_some() {
-                return self.shut_down();
+            if let Some(_lock) = closing {
+                if !process::has_other_nodes(&self.node_settings()) {
+                    return self.shut_down();
+                }
+                is_awaited = false;
             }
+
             // A service comes back by itself.
             let is_needed = self.progress.is_service || process::is_running(&self.node);
             let Some(folder) = self.backup_folder().filter(|_| is_needed) else {
+                if is_awaited {
+                    continue;
+                }
                 return Ok(());
             };
 
@@ -108,4 +124,18 @@ impl Setup<'_> {
             }
         }
     }
+
+    fn lock_as_keeper(&self) -> Result<File, Failure> {
+        let path = self.office.join(LOCK_FILE);
+        let locked = take_lock(&path)
+            .and_then(|mut lock| writeln!(lock, "{}", std::process::id()).map(|()| lock));
+        locked.map_err(|error| Failure::file("write", &path, &error))
+    }
+}
+
+/// Waits for the keeper's lock, and only then removes the ID of its last holder.
+fn take_lock(path: &Path) -> io::Result<File> {
+    let lock = File::options().create(true).append(true).open(path)?;
+    lock.lock()?;
+    lock.set_len(0).map(|()| lock)
 }

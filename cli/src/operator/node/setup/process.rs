@@ -11,12 +11,14 @@ use wattle_client::system;
 use wattle_formats::registration::NodeId;
 use wattle_words::shown;
 
+use super::units;
 use crate::operator::node::join::service;
 use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::machines::node_config::CONFIG_FILE;
 use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::messages;
 
 /// The node's messages since its latest start.
 const LOG_FILE: &str = "wattled.log";
@@ -75,6 +77,8 @@ impl Node {
         if service::is_packaged(&directory) {
             node.settings.return_files_to_owner()?;
             service::start(id, &node.settings)?;
+        } else if directory.parent().is_some_and(units::serve) {
+            units::start(units::NODE, &node.settings)?;
         } else if !is_running(&directory) {
             node.child = Some(spawn(&directory, &node.log, is_attached)?);
             node.is_attached = is_attached;
@@ -131,7 +135,9 @@ impl Node {
 
 impl Drop for Node {
     fn drop(&mut self) {
-        if let Some(child) = self.child.as_mut().filter(|_| self.is_attached)
+        let is_ending = self.is_attached && !has_other_nodes(&self.settings);
+        if is_ending
+            && let Some(child) = &mut self.child
             && system::terminate(child.id()).is_ok()
         {
             let _ = child.wait();
@@ -164,6 +170,13 @@ fn spawn(directory: &Path, log: &Path, is_attached: bool) -> Result<Child, Failu
 pub(super) fn status(settings: &Settings) -> Option<Status> {
     let genesis = read_genesis(&settings.data_dir().ok()?.join(GENESIS_FILE)).ok()?;
     service::status(settings).filter(|it| it.park == genesis.park())
+}
+
+/// Whether the park has grown. Its node then outlives setup's window, because the others need it
+/// to seal.
+pub(super) fn has_other_nodes(settings: &Settings) -> bool {
+    let status = messages::suppressed(|| status(settings));
+    status.is_some_and(|status| status.voters.len() + status.learners.len() > 1)
 }
 
 /// Stops the node, if it is running.

@@ -1,9 +1,13 @@
-//! `sudo wattle setup --service`: the office's directory stays its user's, and the packaged
-//! services run the node and the ledger's backup.
+//! `sudo wattle setup`. It normally continues as the user who typed it.
+//!
+//! It stays root's for a park that version 0.9.0 has moved to the packaged services, and for root's
+//! own park. The office's directory then stays its user's, and those services run the node and the
+//! ledger's backup.
 
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use tr::tr;
@@ -14,9 +18,10 @@ use wattle_words::shown;
 use super::answers::{self, NODE_FOLDER, Progress};
 use super::args::SetupArgs;
 use super::backup::Folder;
-use super::{Setup, mirror, process};
+use super::{Setup, mirror, process, units};
 use crate::operator::node::init::RECORD_FILE;
-use crate::operator::node::join::{directory, service};
+use crate::operator::node::join::directory;
+use crate::operator::node::join::service::{self, SERVICE_DIR};
 use crate::shared::client::trust::GENESIS_FILE;
 use crate::shared::exports::backup::backups_in;
 use crate::shared::files::folder;
@@ -44,13 +49,60 @@ pub(super) fn office_directory(args: &SetupArgs, settings: &Settings) -> Result<
 
     let users = home.join("wattle");
     match Progress::read(&users)? {
-        Some(progress) if args.service || progress.is_service => Ok(users),
+        Some(progress) if args.service || progress.is_service || units::serve(&users) => Ok(users),
         Some(_) => Err(Failure::usage(
             tr!("the park in {} is not the service", shown::path(&users)),
             tr!("leave out sudo, add --service, or choose another --data-dir"),
         )),
         None => Ok(if args.service { users } else { given }),
     }
+}
+
+/// Repeats the command as the user who typed `sudo`, so that no file of the park becomes root's.
+/// Returns only if that is not wanted, or fails.
+pub(super) fn continue_as_user(args: &SetupArgs, office: &Path) -> Result<(), Failure> {
+    let Some(user) = system::sudo_user() else {
+        return Ok(());
+    };
+    let owner = |path: &Path| {
+        let nearest = path.ancestors().find_map(|part| fs::metadata(part).ok());
+        system::owner_of(&nearest?)
+    };
+    // The packaged service's backup is closed to the user.
+    let restored = args
+        .restore
+        .as_deref()
+        .map(std::path::absolute)
+        .transpose()?;
+    let is_users =
+        owner(office) == Some(user) && restored.is_none_or(|from| owner(&from) == Some(user));
+    let is_packaged = Progress::read(office)?.is_some_and(|saved| saved.is_service);
+    if !is_users || is_packaged || !(args.service || units::serve(office)) {
+        return Ok(());
+    }
+
+    let mut command = Command::new("sudo");
+    command.args([
+        "--preserve-env",
+        "--set-home",
+        "--user",
+        &format!("#{user}"),
+        "--",
+    ]);
+    command
+        .arg(std::env::current_exe()?)
+        .args(std::env::args_os().skip(1));
+    let error = system::replace_process(&mut command);
+    Err(Failure::of(Exit::Failure, &error, tr!("omit {}", "sudo")))
+}
+
+/// Whether `--service` moves the node to the packaged service, instead of running it in place.
+pub(super) fn moves_node(office: &Path) -> bool {
+    let packaged = Path::new(SERVICE_DIR);
+    system::current_user() == Some(0)
+        && service::is_packaged(packaged)
+        && packaged.is_dir()
+        && !units::serve(office)
 }
 
 /// Creates a directory and its parents for the owner of the nearest one that exists.
@@ -125,13 +177,15 @@ impl Setup<'_> {
             return Err(unsaved());
         }
         let status = process::status(&self.node_settings()).ok_or_else(unsaved)?;
-        set_service_backup(&folder.path)?;
+        let earlier = set_service_backup(&folder.path)?;
         service::systemctl("restart", "wattle-backup")?;
 
         let is_current = |it: &Backup| it.origin == status.origin && it.entries >= status.tree_size;
         let began = Instant::now();
         while !backups_in(&folder.path).iter().any(is_current) {
             if began.elapsed() > ROUND_MAX {
+                write_environment(&earlier)?;
+                service::systemctl("restart", "wattle-backup")?;
                 return Err(unsaved());
             }
             std::thread::sleep(process::POLL);
@@ -149,7 +203,8 @@ impl Setup<'_> {
     }
 }
 
-fn set_service_backup(path: &Path) -> Result<(), Failure> {
+/// Returns the file's earlier text.
+fn set_service_backup(path: &Path) -> Result<String, Failure> {
     let escaped = path
         .display()
         .to_string()
@@ -167,9 +222,14 @@ fn set_service_backup(path: &Path) -> Result<(), Failure> {
         .lines()
         .filter(|it| !it.starts_with(BACKUP_VARIABLE));
     let text = String::from_iter(others.chain([&*setting]).flat_map(|it| [it, "\n"]));
-    if text == earlier {
-        return Ok(());
+    if text != earlier {
+        write_environment(&text)?;
     }
+    Ok(earlier)
+}
+
+fn write_environment(text: &str) -> Result<(), Failure> {
+    let file = Path::new(ENVIRONMENT_FILE);
     fs::write(file, text).map_err(|error| Failure::file("write", file, &error))
 }
 

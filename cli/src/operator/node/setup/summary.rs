@@ -58,6 +58,9 @@ pub(super) struct BackupSummary {
     /// Whether the round that this command ran has succeeded.
     pub(super) is_current: bool,
     pub(super) is_on_same_disk: bool,
+    /// Whether only root can read it, because the packaged service writes it.
+    #[serde(skip)]
+    pub(super) needs_sudo: bool,
     /// The keys that are left out, because they have no passphrase.
     pub(super) unencrypted_keys: Vec<String>,
 }
@@ -111,6 +114,12 @@ impl Summary {
             Lifetime::Service => tr!("The park runs as a service, and starts with the computer."),
         };
         paragraph(writer, &lifetime)?;
+        if self.url.starts_with("https:") && !self.practice {
+            line(
+                writer,
+                &tr!("To add a building: wattle node register --building NUMBER"),
+            )?;
+        }
 
         if self.url.starts_with("https:") && self.invitation.is_some() {
             let warning = tr!(
@@ -202,10 +211,15 @@ impl BackupSummary {
             return line(writer, &tr!("The backup in {} is not current.", folder));
         }
 
-        line(
-            writer,
-            &tr!("To restore the backup: wattle setup --restore {}", folder),
-        )?;
+        let restore = if self.needs_sudo {
+            tr!(
+                "To restore the backup: sudo wattle setup --restore {} --service",
+                folder
+            )
+        } else {
+            tr!("To restore the backup: wattle setup --restore {}", folder)
+        };
+        line(writer, &restore)?;
         if self.is_on_same_disk {
             let text = tr!("It is on the park's own disk. Choose a safer directory with --backup.");
             paragraph(writer, &text)?;
