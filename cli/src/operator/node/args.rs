@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
 use tr::tr;
+use wattle_client::api::GATEWAY_OFFER;
 
 use crate::shared::machines::authority::NODE_DAYS;
 use crate::shared::machines::enrollment::Token;
@@ -46,9 +47,11 @@ pub(crate) enum NodeCommand {
     Certificate(NodeCertificateArgs),
     /// Add a node to an existing park as a non-voting learner (registrar)
     ///
-    /// Signs the node.json from `wattle node init --join` and writes the registration to a file.
-    /// Save it as `registration` next to the node's configuration. The node presents it to peers
-    /// that do not know it yet.
+    /// Prints what the building must type, and waits for its machine. It then adopts that
+    /// building's meters, and offers the promotion once three machines are always on.
+    ///
+    /// With a node.json from `wattle node init --join`, it writes the registration to a file. Save
+    /// that as `registration` next to the node's configuration.
     Register(NodeRegisterArgs),
     /// Promote a learner to voter once it has caught up (registrar)
     Promote(NodeIdArgs),
@@ -81,6 +84,12 @@ pub(crate) struct NodeJoinArgs {
     #[arg(long)]
     pub(crate) building: Option<u16>,
 
+    /// Bring along the meters of this machine's gateway, or those in FILE, and start the packaged
+    /// gateway
+    #[arg(long, value_name = "FILE", num_args = 0..=1, require_equals = true,
+        default_missing_value = GATEWAY_OFFER)]
+    pub(crate) gateway: Option<PathBuf>,
+
     /// Host name, or its router's IP address, by which the park reaches this machine [default: the
     /// address that the office sees]
     #[arg(long, value_name = "NAME")]
@@ -106,17 +115,25 @@ pub(crate) struct NodeJoinArgs {
 /// `wattle node register`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct NodeRegisterArgs {
-    /// Public node.json from `wattle node init`
-    #[arg(value_name = "NODE.JSON", required_unless_present = "listen")]
+    /// Public node.json from `wattle node init`, for a machine that cannot use a token
+    #[arg(value_name = "NODE.JSON")]
     pub(crate) record: Option<PathBuf>,
 
-    /// Instead of a file, print a token and wait for the machine at this address of this computer,
-    /// such as 10.0.0.9:8079
+    /// The machine's building, whose listed meters its gateway reads [default: the node's ID]
+    #[arg(long, conflicts_with_all = ["record", "out"])]
+    pub(crate) building: Option<u16>,
+
+    /// Wait for the machine at this address [default: this computer's own, with port 8079]
     #[arg(long, value_name = "ADDRESS", conflicts_with_all = ["record", "out"])]
     pub(crate) listen: Option<SocketAddr>,
 
     /// Output file for the signed registration
-    #[arg(long, value_name = "FILE", default_value = "registration")]
+    #[arg(
+        long,
+        value_name = "FILE",
+        default_value = "registration",
+        requires = "record"
+    )]
     pub(crate) out: PathBuf,
 }
 

@@ -10,11 +10,12 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_client::api::NodeAddress;
+use wattle_client::api::{GatewayMeter, NodeAddress};
 use wattle_client::roster::{self, host_and_port};
 use wattle_words::text::printable;
 
 use super::args::{NodeInitArgs, NodeJoinArgs};
+use crate::shared::changes::adoption::read_offer;
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::machines::enrollment::Receipt;
@@ -48,6 +49,8 @@ struct Machine<'a> {
     shown: Option<String>,
     /// The address that was chosen after the office had seen another than the machine's own.
     chosen: Option<IpAddr>,
+    /// The meters of its gateway.
+    meters: Vec<GatewayMeter>,
 }
 
 pub(super) fn run(
@@ -56,6 +59,7 @@ pub(super) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let data = settings.data_dir()?;
+    let meters = args.gateway.as_deref().map(read_offer).transpose()?;
     let mut machine = Machine {
         args,
         settings,
@@ -63,6 +67,7 @@ pub(super) fn run(
         id: args.token.node,
         shown: None,
         chosen: None,
+        meters: meters.unwrap_or_default(),
     };
     directory::finish_retiring(settings)?;
     let application = match machine.progress()? {
@@ -74,16 +79,22 @@ pub(super) fn run(
     };
     settings.return_files_to_owner()?;
     let id = application.record.node.id;
-    let text = service::start(id, settings)?;
-    output.print(&application.record, |writer| writeln!(writer, "{text}"))
+    let mut lines = vec![service::start(id, settings)?];
+    if let Some(offer) = &args.gateway {
+        lines.push(service::start_gateway(offer, data)?);
+    }
+    output.print(&application.record, |writer| {
+        writeln!(writer, "{}", lines.join("\n"))
+    })
 }
 
 impl Machine<'_> {
-    /// What an earlier run with this token and these ports has done.
+    /// What an earlier run with this token, these meters and these ports has done.
     fn progress(&self) -> Result<Option<Progress>, Failure> {
         let saved: Option<Progress> = folder::read_json(&self.data.join(PROGRESS_FILE))?;
         Ok(saved.filter(|Progress { application, .. }| {
             application.secret == self.args.token.secret
+                && application.meters == self.meters
                 && application
                     .api
                     .ends_with(&format!(":{}", self.args.api_port))
@@ -327,6 +338,7 @@ impl Machine<'_> {
             record,
             api,
             p2p,
+            meters: self.meters.clone(),
             has_run,
             source: None,
             is_stopped: false,

@@ -1,11 +1,13 @@
 //! `wattle node register|promote|demote|remove`: the registrar's membership changes.
 
-use std::net::SocketAddr;
+mod building;
+mod promotion;
+
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs as _};
 
 use tr::tr;
-use wattle_client::Client;
-use wattle_client::Credentials;
 use wattle_client::api::{NodeAddress, RegisteredNode, Registry};
+use wattle_client::{Client, Credentials, roster};
 use wattle_formats::admission::Admission;
 use wattle_formats::event::Action;
 use wattle_formats::event::SignedEvent;
@@ -27,16 +29,19 @@ use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::question;
 
+/// Where the office waits for a machine, unless a flag names another port.
+const OFFICE_PORT: u16 = 8079;
+
 /// Registers a node, and writes the registration file that the node presents to its peers.
 pub(super) fn register(
     args: &NodeRegisterArgs,
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let file = match (&args.record, args.listen) {
-        (_, Some(listen)) => return register_by_token(listen, settings, output),
-        (path, None) => NodeFile::read(path.as_deref().expect("the parser requires one of them"))?,
+    let Some(path) = &args.record else {
+        return register_by_token(args, settings, output);
     };
+    let file = NodeFile::read(path)?;
     let record = file.node.record();
     let request = file.request()?;
     if args.out.exists() {
@@ -90,27 +95,39 @@ pub(super) fn register(
 
 /// Waits for one machine. If it is a member already, it only gets its files and a new certificate.
 fn register_by_token(
-    listen: SocketAddr,
+    args: &NodeRegisterArgs,
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
+    let listen = args.listen.map_or_else(|| own_address(&park), Ok)?;
     check_reachable(listen, &park)?;
     let key = park.key(REGISTRAR_KEY)?;
     let authority = Authority::load_or_create(settings)?;
     let network_key = settings.data_dir()?.join("network.key");
     folder::read(&network_key)
         .map_err(|it| it.with_next(tr!("copy network.key from the data directory of a node")))?;
-    let registered = park.registry()?.nodes;
-    let next = registered.iter().map(|node| node.id.0).max().unwrap_or(0) + 1;
+
+    let registry = park.registry()?;
+    let next = registry
+        .nodes
+        .iter()
+        .map(|node| node.id.0)
+        .max()
+        .unwrap_or(0)
+        + 1;
+    let join_flags = building::print_steps(args.building, NodeId(next), park.office(&registry));
     let vacancies = Vacancies {
         file: "joining.json",
         listen,
         nodes: next..=next,
-        registered,
+        registered: registry.nodes,
         entries: park.status.tree_size,
+        join_flags,
     };
     let office = Office::gather(vacancies, settings)?;
+    let offer = building::save_offer(&office.applications[0], settings)?;
+
     let file = office.applications[0].record.clone();
     let record = file.node.record();
     let id = file.node.id;
@@ -155,21 +172,49 @@ fn register_by_token(
         },
         settings,
     )?;
+
+    let is_running = office.are_running();
     let text = match registration {
-        _ if !office.are_running() => tr!(
+        _ if !is_running => tr!(
             "Node {} has its files. Once it runs, check it with: wattle node status",
             id
         ),
-        Some(_) => tr!(
-            "Node {0} has joined as a learner. Once it has caught up, run: wattle node promote {0}",
-            id
-        ),
+        Some(_) => tr!("Node {} has joined as a learner.", id),
         None => tr!(
             "Node {} answers as a member, and has a new certificate.",
             id
         ),
     };
-    output.print(&file, |writer| writeln!(writer, "{text}"))
+    drop(office);
+    output.print(&file, |writer| writeln!(writer, "{text}"))?;
+
+    let adopted = offer.map_or(Ok(()), |file| building::adopt(&file, settings));
+    if is_running {
+        promotion::offer(settings)?;
+    }
+    adopted
+}
+
+/// This computer's address on the way to the park's nodes.
+fn own_address(park: &Park<'_>) -> Result<SocketAddr, Failure> {
+    let listed = park.client.addresses().unwrap_or_default().nodes;
+    let peers = listed.into_iter().filter_map(|node| node.p2p);
+    let peers = peers.filter_map(|peer| peer.to_socket_addrs().ok()?.next());
+    let own = peers
+        .filter_map(roster::source_toward)
+        .min_by_key(IpAddr::is_loopback);
+
+    match own {
+        Some(ip) if !ip.is_loopback() => Ok(SocketAddr::new(ip, OFFICE_PORT)),
+        _ => {
+            check_reachable(
+                SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), OFFICE_PORT),
+                park,
+            )?;
+            let what = tr!("this computer's network address is unknown");
+            Err(Failure::usage(what, tr!("specify {}", "--listen")))
+        }
+    }
 }
 
 /// Another machine would be admitted to a park on loopback, and then never reach it.

@@ -75,6 +75,7 @@ pub(crate) fn run(
             nodes: 1..=count,
             registered: Vec::new(),
             entries: 0,
+            join_flags: String::new(),
         };
         let (genesis, certified) = with_machines(
             vacancies,

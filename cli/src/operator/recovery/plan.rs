@@ -97,6 +97,7 @@ fn vacancies(source: &Source, count: u64, listen: std::net::SocketAddr) -> Vacan
         nodes: last + 1..=last + count,
         registered,
         entries: source.ledger.size(),
+        join_flags: String::new(),
     }
 }
 

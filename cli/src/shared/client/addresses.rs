@@ -40,10 +40,16 @@ pub(crate) fn roster(settings: &Settings) -> Result<Roster, Failure> {
             .split_once("://")
             .map(|(_, api)| api.trim_end_matches('/'));
         if roster.apis().all(|(_, known)| Some(known) != api)
-            && let Ok(status) = settings.client_of(std::slice::from_ref(url))?.status()
+            && let client = settings.client_of(std::slice::from_ref(url))?
+            && let Ok(status) = client.status()
             && roster.apis().all(|(id, _)| id != status.node)
         {
-            roster.insert(&NodeAddress::new(status.node, api.map(str::to_owned), None));
+            // A node without TLS lists no API, but knows its port for the other nodes.
+            let mut listed = client.addresses().unwrap_or_default().nodes.into_iter();
+            let p2p = listed
+                .find(|own| own.node == status.node)
+                .and_then(|own| own.p2p);
+            roster.insert(&NodeAddress::new(status.node, api.map(str::to_owned), p2p));
         }
     }
     let listed = settings

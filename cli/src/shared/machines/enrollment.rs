@@ -18,6 +18,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
+use wattle_client::api::GatewayMeter;
 use wattle_formats::hash::{Hash, sha256};
 
 pub(crate) use channel::Channel;
@@ -34,6 +35,9 @@ pub(crate) struct Application {
     pub(crate) api: String,
     /// Its host and port for other nodes.
     pub(crate) p2p: String,
+    /// The meters of its gateway. An older office does not know this, and its fingerprint differs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) meters: Vec<GatewayMeter>,
     /// Whether its keys have served a node. An older office does not know this, so the fingerprint
     /// leaves it out.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -60,7 +64,8 @@ impl Application {
         sha256(&[b"wattle/join/v0\n", &json])
     }
 
-    /// Covers the keys, the certificate request and the addresses, as in `3f2a-09c1-77be`.
+    /// Covers the keys, the certificate request, the addresses and the meters, as in
+    /// `3f2a-09c1-77be`.
     pub(crate) fn fingerprint(&self) -> String {
         let digits = self.digest().to_string();
         format!("{}-{}-{}", &digits[..4], &digits[4..8], &digits[8..12])

@@ -43,6 +43,8 @@ pub(crate) struct Vacancies {
     pub(crate) registered: Vec<RegisteredNode>,
     /// The size of the ledger.
     pub(crate) entries: u64,
+    /// What the machines' command has after its token, with a leading space.
+    pub(crate) join_flags: String,
 }
 
 /// What the confirmed machines get besides the park's files.
@@ -67,6 +69,7 @@ pub(crate) struct Office<'a> {
 impl<'a> Office<'a> {
     /// Prints the tokens, and returns when a confirmed machine has used each.
     pub(crate) fn gather(vacancies: Vacancies, settings: &'a Settings) -> Result<Self, Failure> {
+        let flags = vacancies.join_flags.clone();
         let server = open(vacancies, settings)?;
         let mut announced = BTreeSet::new();
         let mut mistakes = 0;
@@ -111,7 +114,7 @@ impl<'a> Office<'a> {
                 );
             }
             match waiting.first() {
-                Some((node, _)) => confirm(&server, *node, &mut mistakes)?,
+                Some((node, _)) => confirm(&server, *node, &flags, &mut mistakes)?,
                 None => std::thread::sleep(POLL),
             }
         }
@@ -309,6 +312,7 @@ fn open(vacancies: Vacancies, settings: &Settings) -> Result<Server, Failure> {
         nodes,
         registered,
         entries,
+        join_flags,
     } = vacancies;
     let next = || tr!("give this computer's own address, such as 10.0.0.9:8079");
     if listen.ip().is_unspecified() {
@@ -395,18 +399,18 @@ fn open(vacancies: Vacancies, settings: &Settings) -> Result<Server, Failure> {
     );
     for slot in &mut state.session.slots {
         slot.token.office = listen.to_string();
-        print(&slot.token);
+        print(&slot.token, &join_flags);
     }
     Server::start(listener, state).map_err(failed)
 }
 
-fn print(token: &Token) {
-    inform!("  sudo wattle --data-dir /var/lib/wattle node join {token}");
+fn print(token: &Token, flags: &str) {
+    inform!("  sudo wattle --data-dir /var/lib/wattle node join {token}{flags}");
 }
 
 /// Reads one fingerprint, which may be that of any machine. It is typed and not shown, so that it
 /// has to come from the machine itself. After too many mistakes, the first machine is turned away.
-fn confirm(server: &Server, first: u64, mistakes: &mut usize) -> Result<(), Failure> {
+fn confirm(server: &Server, first: u64, flags: &str, mistakes: &mut usize) -> Result<(), Failure> {
     let digits = |text: &str| {
         text.to_lowercase()
             .replace(|sign: char| !sign.is_ascii_hexdigit(), "")
@@ -446,7 +450,7 @@ fn confirm(server: &Server, first: u64, mistakes: &mut usize) -> Result<(), Fail
             "{}",
             tr!("That machine was turned away, and its token is void. Use this one:")
         );
-        print(&token);
+        print(&token, flags);
     } else if *mistakes == ATTEMPTS_MAX {
         return Err(Failure::usage(
             tr!("nobody confirmed the machine"),
