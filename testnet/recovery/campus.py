@@ -45,7 +45,9 @@ class Campus(Park):
         self.office = "10.0.0.9"
         self.shell(f"mount -t tmpfs none /run; mount -t tmpfs none /var/lib; mkdir {DATA} share")
         self.shell("mkdir -p /run/systemd/system; ip link set lo up")
-        self.shell("ip link add switch up type bridge; ip address add 10.0.0.9/24 dev switch")
+        # A bridge without a hardware address of its own changes it when a machine is added.
+        self.shell("ip link add switch up address 02:00:00:00:00:09 type bridge")
+        self.shell("ip address add 10.0.0.9/24 dev switch")
 
     def shell(self, line: str, machine: int | None = None) -> str:
         prefix = shlex.split(self.inside(machine)) if machine else []
