@@ -57,9 +57,31 @@ pub(crate) struct AddArgs {
     /// Ratio of the installed transformers, such as 80; defaults to the device's setting.
     #[arg(long, value_parser = clap::value_parser!(i64).range(1..))]
     ratio: Option<i64>,
-    /// Accept a load that exports or a differing ratio, and turn that check off for the device.
+    /// Accept a load that exports, a differing ratio or a register that is another meter already,
+    /// and turn that check off for the device.
     #[arg(long)]
     force: bool,
+}
+
+/// Repeating the command with a corrected ID would bill one register to two meters.
+fn check_unmapped(args: &AddArgs, address: &str, existing: &Config) -> anyhow::Result<()> {
+    let same = existing
+        .devices
+        .iter()
+        .filter(|device| device.at == address);
+    for (direction, old) in same.flat_map(|device| &device.meters) {
+        let is_remapped =
+            |(new_direction, new): &(Direction, u32)| new_direction == direction && new != old;
+        if !args.force && args.meters.iter().any(is_remapped) {
+            bail!(tr!(
+                "this register is already meter {0}. To correct that, delete the device's section \
+                 in {1}, and repeat this command. --force reports it as both meters",
+                old,
+                shown::path(&args.config)
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn pair(text: &str) -> Result<(Direction, u32), String> {
@@ -160,7 +182,9 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
     let store = Store::new(Path::new(""), &args.config, &existing.data_dir);
     let profile = device.address().profile.as_deref();
     let profile = profile.map(|profile| store.profile(profile)).transpose()?;
-    let section = section(args, &store.address(&args.address)?, profile.as_deref());
+    let stored = store.address(&args.address)?;
+    check_unmapped(args, &stored, &existing)?;
+    let section = section(args, &stored, profile.as_deref());
     let config = write(&args.config, &(text + &section + &overrides))?;
     let mut output = io::stdout().lock();
     let meters = args.meters.iter().map(|(direction, id)| {
