@@ -30,7 +30,7 @@ use crate::shared::terminal::output::Output;
 use crate::shared::terminal::question;
 
 /// Where the office waits for a machine, unless a flag names another port.
-const OFFICE_PORT: u16 = 8079;
+pub(super) const OFFICE_PORT: u16 = 8079;
 
 /// Registers a node, and writes the registration file that the node presents to its peers.
 pub(super) fn register(
@@ -188,7 +188,9 @@ fn register_by_token(
     drop(office);
     output.print(&file, |writer| writeln!(writer, "{text}"))?;
 
-    let adopted = offer.map_or(Ok(()), |file| building::adopt(&file, settings));
+    let adopted = offer.map_or(Ok(()), |file| {
+        building::adopt(&file, args.building, settings)
+    });
     if is_running {
         promotion::offer(settings)?;
     }
@@ -261,7 +263,7 @@ fn registration_since(
 }
 
 /// The members that the genesis does not name. Released nodes cannot read such a list.
-fn later_members(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
+pub(super) fn later_members(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
     if park.status.edition.is_none() {
         return Ok(Vec::new());
     }

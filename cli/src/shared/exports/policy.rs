@@ -1,5 +1,7 @@
 //! The trust policy that follows a change of voters or a restore.
 
+use std::path::Path;
+
 use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
 use crate::shared::exports::verified::{progress, read_policy, verdict};
 use crate::shared::files::settings::Settings;
@@ -69,6 +71,14 @@ pub(crate) fn outdated_policy(settings: Option<&Settings>) -> Failure {
         ),
     };
     Failure::new(Exit::Verification, what, next)
+}
+
+/// What the office does once a founding node has lost its vote.
+pub(crate) fn policy_steps(office: &Path) -> String {
+    let text = tr!("To make the trust policy that the regulator and the tenants now need, run:");
+    let old = wattle_words::shown::path(office.join(SAVED_FILE));
+    let export = "wattle export --out now --wait";
+    format!("{text}\n  {export}\n  wattle log next-policy now --policy {old} --out policy.new")
 }
 
 /// The policy of an export's last voters. A restore on the way there must be `accepted` by its ID,

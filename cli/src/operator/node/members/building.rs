@@ -5,14 +5,15 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use tr::tr;
-use wattle_formats::registration::{MeterKind, NodeId};
+use wattle_client::api::GatewayMeter;
+use wattle_formats::registration::{MeterId, MeterKind, NodeId};
 use wattle_market::point::BuildingId;
 use wattle_office::directory;
 use wattle_words::shown;
 use wattle_words::text::one_line;
 
 use crate::shared::changes::adoption;
-use crate::shared::changes::review::Consent;
+use crate::shared::changes::review::{Consent, warn};
 use crate::shared::client::park::Park;
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
@@ -28,12 +29,7 @@ pub(super) fn print_steps(
     park: wattle_office::Park<'_>,
 ) -> String {
     let building = BuildingId(stated.unwrap_or(u16::try_from(node.0).unwrap_or(u16::MAX)));
-    let points =
-        park.registry.points.iter().filter(|row| {
-            row.point.building == building && row.until.is_none_or(|end| end > park.now)
-        });
-    let ids =
-        Vec::from_iter(points.flat_map(|row| directory::meters_of(row.point.id, park.now, park)));
+    let ids = meters_in(building, park);
     let meters = park.registry.meters.iter();
     let meters = Vec::from_iter(meters.filter(|meter| ids.contains(&meter.id)));
 
@@ -62,6 +58,16 @@ pub(super) fn print_steps(
     flag + " --gateway"
 }
 
+fn meters_in(building: BuildingId, park: wattle_office::Park<'_>) -> Vec<MeterId> {
+    let current = park
+        .registry
+        .points
+        .iter()
+        .filter(|row| row.until.is_none_or(|end| end > park.now));
+    let own = current.filter(|row| row.point.building == building);
+    Vec::from_iter(own.flat_map(|row| directory::meters_of(row.point.id, park.now, park)))
+}
+
 /// The word of `wattle meter add` for a kind of meter.
 fn register_name(kind: MeterKind) -> &'static str {
     match kind {
@@ -88,12 +94,23 @@ pub(super) fn save_offer(
 }
 
 /// Adopts the meters in that file.
-pub(super) fn adopt(file: &Path, settings: &Settings) -> Result<(), Failure> {
+pub(super) fn adopt(
+    file: &Path,
+    building: Option<u16>,
+    settings: &Settings,
+) -> Result<(), Failure> {
+    let offered = adoption::read_offer(file)?;
+    let park = Park::open(settings)?;
+    if let Some(building) = building {
+        let registry = park.registry()?;
+        warn_of_other_buildings(&offered, BuildingId(building), park.office(&registry));
+    }
+
     let adopted = adoption::adopt(
-        &adoption::read_offer(file)?,
+        &offered,
         BTreeMap::new(),
         Consent::new(false, false),
-        &Park::open(settings)?,
+        &park,
         &mut Output::new(false, io::stderr()),
     );
     adopted.map_err(|failure| {
@@ -102,4 +119,22 @@ pub(super) fn adopt(file: &Path, settings: &Settings) -> Result<(), Failure> {
             shown::path(file)
         ))
     })
+}
+
+/// A mistyped ID would bill one tenant for another's device.
+fn warn_of_other_buildings(
+    offered: &[GatewayMeter],
+    building: BuildingId,
+    park: wattle_office::Park<'_>,
+) {
+    let own = meters_in(building, park);
+    for listed in &park.registry.meters {
+        if offered.iter().any(|one| one.meter == listed.id) && !own.contains(&listed.id) {
+            warn(&tr!(
+                "{0} is not listed in building {1}; check the ID that wattle meter add was given",
+                directory::label(listed.id, park.now, park),
+                building.0
+            ));
+        }
+    }
 }

@@ -11,6 +11,7 @@ use wattle_formats::registration::NodeId;
 use crate::operator::node::setup;
 use crate::shared::client::market::POLL_PAUSE;
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::exports::policy::policy_steps;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::question;
@@ -53,6 +54,14 @@ pub(super) fn offer(settings: &Settings) -> Result<(), Failure> {
         Vec::from_iter(all.iter().map(NodeId::to_string)).join(", ")
     );
     inform!("{text}");
+    let leaving = desktop.filter(|node| park.status.voters.contains(node));
+    if leaving.is_some() {
+        let text = tr!(
+            "This computer then gives up its vote, so the regulator and the tenants need a new \
+             trust policy to verify the ledger."
+        );
+        inform!("{text}");
+    }
     if question::ask_yes_no(settings, &tr!("Are they always on, and shall they vote?"))
         != Some(true)
     {
@@ -68,8 +77,8 @@ pub(super) fn offer(settings: &Settings) -> Result<(), Failure> {
     for node in promoted {
         request(*node, NodeStanding::Voter, &park)?;
     }
-    if let Some(node) = desktop.filter(|node| park.status.voters.contains(node)) {
-        release_desktop(node, &all, &park)?;
+    if let Some(node) = leaving {
+        return release_desktop(node, &all, &park);
     }
     for line in super::lines(&park.client.registry()?) {
         inform!("{line}");
@@ -119,10 +128,10 @@ fn release_desktop(desktop: NodeId, voters: &[NodeId], park: &Park<'_>) -> Resul
     }
 
     request(desktop, NodeStanding::Learner, park)?;
-    let text = tr!(
-        "This computer no longer votes, so it may be off. The regulator and the tenants need the \
-         current trust policy: wattle log next-policy"
+    inform!(
+        "{}",
+        tr!("This computer no longer votes, so it may be off.")
     );
-    inform!("{text}");
+    inform!("{}", policy_steps(park.settings.data_dir()?));
     Ok(())
 }
