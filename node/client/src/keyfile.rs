@@ -266,7 +266,10 @@ fn read_text(path: &Path) -> Result<Zeroizing<String>, KeyFileError> {
         source,
     };
     let metadata = fs::metadata(path).map_err(failed)?;
-    if let Some(mode) = system::shared_mode(&metadata) {
+    // On a stick, chmod would have no effect.
+    if let Some(mode) = system::shared_mode(&metadata)
+        && !system::has_fixed_mode(path)
+    {
         return Err(KeyFileError::TooOpen {
             path: path.to_owned(),
             mode,

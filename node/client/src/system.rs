@@ -24,7 +24,7 @@ pub use native::{
     inode_of, is_private, lock_directory, mode_of, owner_of, replace_process, return_root_files,
     sudo_data_home, sudo_user, sync_directory, terminate, uptime_ms, with_large_stack,
 };
-pub(crate) use native::{connect_local, create_private_directory, is_held};
+pub(crate) use native::{connect_local, create_private_directory, has_fixed_mode, is_held};
 
 /// Who may read a new file. On Windows, it inherits the access rights of its directory instead.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -59,6 +59,22 @@ pub fn is_private(path: &Path) -> bool {
     fs::metadata(path).is_ok_and(|it| super::shared_mode(&it).is_none())
 }
 
+/// Whether a file is on FAT, exFAT or NTFS, whose permissions are fixed when they are mounted.
+#[cfg(target_os = "linux")]
+pub(crate) fn has_fixed_mode(path: &Path) -> bool {
+    // The last is FUSE, through which many desktops mount the others.
+    const TYPES: [i128; 5] = [0x4d44, 0x2011_bab0, 0x5346_544e, 0x7366_746e, 0x6573_5546];
+
+    let disk = nix::sys::statfs::statfs(path);
+    disk.is_ok_and(|disk| TYPES.contains(&disk.filesystem_type().0.into()))
+}
+
+/// macOS shows the files of such disks as private.
+#[cfg(not(target_os = "linux"))]
+pub(crate) fn has_fixed_mode(_path: &Path) -> bool {
+    false
+}
+
 /// A file's permission bits, where the system has them.
 pub fn mode_of(metadata: &Metadata) -> Option<u32> {
     Some(metadata.mode() & 0o777)

@@ -31,6 +31,11 @@ pub(crate) fn create_private_directory(path: &Path) -> io::Result<()> {
     fs::create_dir_all(path)
 }
 
+/// Windows has no modes.
+pub(crate) fn has_fixed_mode(_path: &Path) -> bool {
+    false
+}
+
 /// Whether an existing file is in the user's profile, from which Windows keeps other users.
 pub fn is_private(path: &Path) -> bool {
     let Ok(path) = path.canonicalize() else {
