@@ -117,6 +117,7 @@ pub struct Api {
     gossip: Arc<gossip::Gossip>,
     faults: Arc<faults::FaultState>,
     invitations: invitations::Store,
+    network_key: Option<[u8; 32]>,
 }
 
 /// The node's components and settings that the API uses.
@@ -195,6 +196,15 @@ impl Api {
             books: Arc::default(),
             gossip: Arc::default(),
             faults: Arc::default(),
+            network_key: None,
+        }
+    }
+
+    /// Lets the registrar fetch the key of the nodes' private network.
+    pub(crate) fn with_network_key(self, key: [u8; 32]) -> Api {
+        Api {
+            network_key: Some(key),
+            ..self
         }
     }
 

@@ -320,7 +320,8 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         version,
         started_ms,
         tls: tls.clone(),
-    });
+    })
+    .with_network_key(config.network_key);
     tokio::spawn(api::refresh_green(api.clone()));
     api.schedule_drafts(stopped.clone());
     let transport_key = SigningKey::from_seed(&config.secrets.transport_seed);

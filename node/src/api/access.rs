@@ -130,7 +130,7 @@ pub(super) fn cookie<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> 
 }
 
 /// Who signed a request.
-fn signer(parts: &Parts, api: &Api) -> Result<PublicKey, RequestError> {
+pub(super) fn signer(parts: &Parts, api: &Api) -> Result<PublicKey, RequestError> {
     let header = |name| {
         let value = parts.headers.get(name);
         value.and_then(|value| value.to_str().ok())

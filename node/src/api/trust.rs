@@ -1,6 +1,6 @@
 //! The node's TLS: what clients need to follow the registrar's keys, and a new certificate.
 
-use super::access::{AuthenticatedReader, check_registrar};
+use super::access::{AuthenticatedReader, check_registrar, signer};
 use super::failure::Failure;
 use super::query::Parameters;
 use super::{Api, body, clock};
@@ -9,6 +9,7 @@ use crate::tls::Tls;
 use axum::Json;
 use axum::extract::{RawQuery, Request, State};
 use axum::http::StatusCode;
+use axum::http::request::Parts;
 use std::sync::Arc;
 use wattle_client::api::TrustUpdate;
 use wattle_market::interval::Timestamp;
@@ -18,6 +19,20 @@ const CERTIFICATE_BYTES_MAX: usize = 64 * 1024;
 fn tls_of(api: &Api) -> Result<Arc<Tls>, Failure> {
     let missing = || Failure::not_found("this node does not use TLS");
     api.tls.clone().ok_or_else(missing)
+}
+
+/// `GET /v1/trust/network-key`, signed by a registrar. It is never sent in plain text.
+pub(super) async fn network_key(
+    State(api): State<Api>,
+    AuthenticatedReader(key, _): AuthenticatedReader,
+    request: Parts,
+) -> Result<Vec<u8>, Failure> {
+    check_registrar(&api, key).await?;
+    signer(&request, &api).map_err(|_| Failure::forbidden("a session may not read this key"))?;
+    tls_of(&api)?;
+
+    let missing = || Failure::not_found("this node has no network key");
+    api.network_key.map(Vec::from).ok_or_else(missing)
 }
 
 /// `POST /v1/tls-certificate?sha256=HASH`, signed by a registrar.

@@ -54,6 +54,7 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         "/v1/state" | "/v1/corrections/{hash}" | "/v1/backup/report" => &[Office],
         "/v1/tls-certificate" | "/v1/requests" | "/v1/changes" | "/v1/log" => &[Office],
         "/v1/addresses/hint" | "/v1/faults/details" | "/v1/leaves" => &[Office],
+        "/v1/trust/network-key" => &[Office],
         "/mine" => &[Office, Owner, Neighbor, Round],
         "/v1/surplus" | "/v1/months" => &[Office, Owner, Neighbor],
         "/v1/efficiency/inputs" | "/v1/efficiency/tests" => &[Owner],
@@ -452,6 +453,9 @@ fn every_route_admits_exactly_the_active_keys_of_its_audience() {
                 (Some(audience), Some(class)) if !audience.contains(&class) => &[403],
                 _ if path == "/v1/time" && !matches!(name, "registrar" | "treasurer") => &[403],
                 _ if path == "/v1/tls-certificate" && name != "registrar" => &[403],
+                _ if path == "/v1/trust/network-key" && name != "registrar" => &[403],
+                // These nodes have no TLS.
+                _ if path == "/v1/trust/network-key" => &[404],
                 _ if path == "/v1/addresses/hint" && name != "registrar" => &[403],
                 _ if path == "/v1/addresses/hint" => &[400],
                 _ if path.starts_with("/v1/invitations") && !can_invite(name) => &[403],

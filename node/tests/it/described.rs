@@ -144,6 +144,7 @@ fn responses_match_the_openapi_description() {
         "/v1/state",
         "/v1/trust",
         "/v1/trust/certificate",
+        "/v1/trust/network-key",
     ];
     assert_eq!(silent, expected);
 }

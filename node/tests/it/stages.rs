@@ -66,6 +66,7 @@ const TABLE: &[(&str, StageReporting)] = &[
     ("/v1/faults", Not("stored outside the ledger")),
     ("/v1/faults/details", Not("stored outside the ledger")),
     ("/v1/trust/certificate", Not("stored outside the ledger")),
+    ("/v1/trust/network-key", Not("stored outside the ledger")),
     ("/v1/leaves", Not("the backup compares them with the root")),
     ("/v1/backup/report", Not("stored outside the ledger")),
     ("/v1/tls-certificate", Not("stored outside the ledger")),

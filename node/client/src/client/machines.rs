@@ -32,6 +32,13 @@ impl Client {
         self.private("/v1/faults/details")
     }
 
+    /// The key of the nodes' private network; needs the registrar's credentials and TLS.
+    pub fn network_key(&self) -> Result<[u8; 32], ClientError> {
+        self.get("/v1/trust/network-key", true, |response| {
+            Ok(response.body.as_slice().try_into()?)
+        })
+    }
+
     /// The node's TLS certificate, in DER.
     pub fn served_certificate(&self) -> Result<Vec<u8>, ClientError> {
         self.get("/v1/trust/certificate", false, |it| {

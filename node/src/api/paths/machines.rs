@@ -58,6 +58,17 @@ fn members() -> Vec<Route> {
             .answers(200, Content::Bytes, "The certificate, in DER.")
             .refuses(404, "The node does not use TLS."),
         ),
+        route(
+            "/v1/trust/network-key",
+            get(trust::network_key),
+            Operation::get(
+                "Get the key of the nodes' private network",
+                "The office needs it to rejoin after losing its computer.",
+            )
+            .signed("The key is not a registrar's.")
+            .answers(200, Content::Bytes, "The key's 32 bytes.")
+            .refuses(404, "The node does not use TLS."),
+        ),
     ]
 }
 
