@@ -108,9 +108,13 @@ impl Checklist<'_> {
         let current = steps
             .iter()
             .position(|it| !it.is_done && !it.links.is_empty());
+        // A precaution that nobody has taken is only a reminder.
+        let (reminders, faults): (Vec<_>, Vec<_>) =
+            faults.iter().partition(|it| it.code.is_precaution());
         let body = html! {
             (ui::heading(&title, &stage, html! {}))
             (saved(fields))
+            (fault_card("faults", &tr!("System faults"), &faults))
             @if let Some(index) = current { (steps[index].banner()) }
             section data-discarded hidden {
                 h2 { (tr!("Entries lost in a restore")) }
@@ -133,7 +137,7 @@ impl Checklist<'_> {
                     }
                     (calculating(self.draft, fields))
                     (self.follow_up(reconciled))
-                    (fault_cards(faults))
+                    (fault_card("reminders", &tr!("Reminders"), &reminders))
                     (self.backup())
                     (self.renewal())
                 }
@@ -413,16 +417,6 @@ impl Step {
             @if self.is_done { details { summary { b { (self.title) } } (details) } }
             @else { b { (self.title) } (details) }
         } } }
-    }
-}
-
-/// A precaution that nobody has taken is only a reminder.
-fn fault_cards(faults: &[Fault]) -> Markup {
-    let (reminders, faults): (Vec<_>, Vec<_>) =
-        faults.iter().partition(|it| it.code.is_precaution());
-    html! {
-        (fault_card("faults", &tr!("System faults"), &faults))
-        (fault_card("reminders", &tr!("Reminders"), &reminders))
     }
 }
 
