@@ -2,6 +2,7 @@
 
 mod destination;
 mod full;
+mod generations;
 mod position;
 mod quick;
 pub(crate) mod source;
@@ -211,7 +212,10 @@ impl<'a> Round<'a> {
             *follower =
                 Follower::after_full_round(self.out(), &self.park)?.zip(Some(Instant::now()));
         }
-        self.copy_records()
+        self.copy_records()?;
+
+        let _lock = full::lock(self.out(), self.park.settings.data_dir()?)?;
+        generations::keep(self.out())
     }
 
     /// A replay holds the park's whole state, and only the end of a process returns that memory.

@@ -78,6 +78,8 @@ impl Follower {
             == self.position)
             .then_some(())?;
         (retrying::read_to_string(self.out.join("checkpoint")).ok()? == self.note).then_some(())?;
+        // A stick that was pulled may have lost its unsealed entries.
+        (export::Backup::read(&self.out)?.entries == self.tree.size()).then_some(())?;
         // The checkpoint comes first, so that the entries reach at least as far.
         let note = client.checkpoint().ok()?;
         let parsed = Note::parse(note.as_bytes()).ok()?;

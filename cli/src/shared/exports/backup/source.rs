@@ -1,23 +1,37 @@
 //! The backup that a park is restored from, and the signed plan that continues it.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use tr::tr;
 use wattle_client::clock::wall_ms;
+use wattle_formats::entry::Entry;
+use wattle_formats::event::{Action, SignedEvent};
+use wattle_formats::export::{Entries, Source as _};
+use wattle_formats::genesis::Genesis;
+use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::hex;
 use wattle_formats::keys::SigningKey;
+use wattle_formats::log::Policy;
 use wattle_formats::nodes::NodeRecord;
-use wattle_formats::recovery::Request;
+use wattle_formats::recovery::{Operation, Request};
 use wattle_market::interval::Timestamp;
+use wattle_region::archive::Files;
 use wattle_state::ledger::Ledger;
+use wattle_words::moment::minute_text;
 
+use super::generations::{self, Generation};
 use super::{destination, full};
+use crate::shared::changes::review::warn;
 use crate::shared::client::restore::rejected;
 use crate::shared::client::trust::{self, GENESIS_FILE};
 use crate::shared::exports::verified;
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
+
+/// Holds the last complete round of a backup whose files are of different rounds.
+const MENDED: &str = "mended-backup";
 
 /// A verified backup, and the keys that approve its restore.
 pub(crate) struct Source {
@@ -43,28 +57,21 @@ impl Source {
         let from = destination::select(given, data)?;
         verified::open(&from, policy)?;
         let policy = policy.map(|it| verified::read_policy(it)).transpose()?;
-        let ledger = full::verify(&from, genesis.as_ref(), policy).map_err(|failure| {
+        let scratch = data.join(MENDED);
+        let read = Source::read_or_mend(&from, &scratch, genesis.as_ref(), policy.as_ref());
+        let source = read.map_err(|failure| {
             if from == given {
                 failure
             } else {
                 failure.with_next(tr!("name another backup in {} instead", given.display()))
             }
         })?;
-        let sealed = ledger.size();
-        let ledger = full::with_unsealed(&from, ledger)?;
+        if source.backup != from {
+            let text = tr!("Using the backup in {}.", source.backup.display());
+            inform!("{text}");
+        }
 
-        let state = ledger.state();
-        let time = wattle_words::moment::minute_text(
-            state.clock().time,
-            state.registry.utc_offset_minutes(),
-        );
-        inform!(
-            "{}",
-            tr!(
-                "The backup ends at {}. Anything recorded later is discarded.",
-                time
-            )
-        );
+        source.announce_end();
         if let Some(longer) = destination::newest_in(&from) {
             let what = tr!("the backup in {} has more entries", longer.display());
             return Err(Failure::usage(
@@ -72,12 +79,126 @@ impl Source {
                 tr!("restore that one, or move it away"),
             ));
         }
-        Ok(Source {
-            backup: from,
-            ledger,
-            sealed,
-            keys,
+        Ok(Source { keys, ..source })
+    }
+
+    /// Verifies a backup of any park. If it needs mending, the result is in `scratch`.
+    pub(crate) fn read(from: &Path, scratch: &Path) -> Result<Source, Failure> {
+        Source::read_or_mend(from, scratch, None, None).or_else(|failure| {
+            // An older backup has no generations, but may lack only its unsealed entries.
+            let salvaged = generations::salvage(from, from, scratch);
+            let source = salvaged.and_then(|()| Source::as_it_is(scratch, None, None));
+            source
+                .inspect(|it| it.warn_of_mending(from))
+                .or(Err(failure))
         })
+    }
+
+    /// Verifies a stopped node's history, with the unsealed entries that are saved in `node`.
+    pub(crate) fn of_node(history: &Path, node: &Path, scratch: &Path) -> Result<Source, Failure> {
+        generations::salvage(history, node, scratch)?;
+        Source::as_it_is(scratch, None, None)
+    }
+
+    /// Takes the longest of the backup itself and its generations that passes verification.
+    fn read_or_mend(
+        from: &Path,
+        scratch: &Path,
+        genesis: Option<&Genesis>,
+        policy: Option<&Policy>,
+    ) -> Result<Source, Failure> {
+        let whole = Source::as_it_is(from, genesis, policy);
+        let size = whole.as_ref().map_or(0, |whole| whole.ledger.size());
+
+        for generation in Generation::all(from) {
+            if generation.entries() > size
+                && generation.unpack(scratch).is_ok()
+                && let Ok(mended) = Source::as_it_is(scratch, genesis, policy)
+            {
+                mended.warn_of_mending(from);
+                return Ok(mended);
+            }
+        }
+        whole
+    }
+
+    fn as_it_is(
+        from: &Path,
+        genesis: Option<&Genesis>,
+        policy: Option<&Policy>,
+    ) -> Result<Source, Failure> {
+        let ledger = full::verify(from, genesis, policy.cloned())?;
+        Ok(Source {
+            backup: from.to_owned(),
+            sealed: ledger.size(),
+            ledger: full::with_unsealed(from, ledger)?,
+            keys: Vec::new(),
+        })
+    }
+
+    fn warn_of_mending(&self, from: &Path) {
+        warn(&tr!(
+            "{0} is incomplete, as a directory is while it is synchronized, so its last complete \
+             round is used, which ends at {1}",
+            from.display(),
+            self.end_text()
+        ));
+    }
+
+    /// The local time of its last entry.
+    pub(crate) fn end_text(&self) -> String {
+        let state = self.ledger.state();
+        minute_text(state.clock().time, state.registry.utc_offset_minutes())
+    }
+
+    pub(crate) fn announce_end(&self) {
+        let text = tr!(
+            "The backup ends at {}. Anything recorded later is discarded.",
+            self.end_text()
+        );
+        inform!("{text}");
+    }
+
+    /// Whether it has every event that somebody signed in another copy. Everything else in a ledger
+    /// is calculated again.
+    pub(crate) fn has_events_of(&self, other: &Source) -> Result<bool, Failure> {
+        let own_files = verified::open(&self.backup, [])?;
+        let other_files = verified::open(&other.backup, [])?;
+        let mut own = self.events(&own_files)?;
+
+        // Two copies of one history have the same events in the same order.
+        let mut skipped = BTreeSet::new();
+        for wanted in other.events(&other_files)? {
+            let wanted = wanted?;
+            while !skipped.remove(&wanted) {
+                match own.next() {
+                    Some(event) => skipped.insert(event?),
+                    None => return Ok(false),
+                };
+            }
+        }
+        Ok(true)
+    }
+
+    /// The hashes of its signed events, apart from those that only finish a restore.
+    fn events<'a>(
+        &self,
+        files: &'a Files,
+    ) -> Result<impl Iterator<Item = Result<Hash, Failure>> + use<'a>, Failure> {
+        let sealed = Entries::open(files)?.map(|read| Ok(read?.entry));
+        let leaves =
+            generations::unsealed_entries(|name| files.read(name, usize::MAX), self.sealed);
+        let unsealed = leaves.into_iter().flat_map(|leaf| Entry::decode(&leaf));
+
+        Ok(sealed
+            .chain(unsealed.map(Ok))
+            .filter_map(|entry| match entry {
+                Ok(Entry::Event { signed, .. }) if !is_finish(&signed) => {
+                    Some(Ok(sha256(&[&signed])))
+                }
+                Ok(_) => None,
+                Err(failure) => Some(Err(failure)),
+            }))
     }
 
     pub(crate) fn signed(&self, voters: Vec<NodeRecord>) -> Request {
@@ -103,6 +224,13 @@ impl Source {
         trust::pin(&data_dir.join(GENESIS_FILE), self.ledger.genesis().clone())?;
         ensure_network_key(&data_dir.join("network.key"))
     }
+}
+
+fn is_finish(signed: &[u8]) -> bool {
+    SignedEvent::parse(signed).is_ok_and(|event| match &event.body().action {
+        Action::Recovery(request) => request.operation == Operation::Finish,
+        _ => false,
+    })
 }
 
 /// Replaces a network key that was lost with the office's computer.
