@@ -17,6 +17,7 @@ mod rewind;
 mod sudo;
 mod summary;
 mod units;
+mod watch;
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -195,6 +196,7 @@ impl Setup<'_> {
             return Ok(());
         };
 
+        self.watch()?;
         // Without a browser, the user copies the printed link.
         let _ = system::open_browser(&summary.link());
         if summary.invitation.is_some() {

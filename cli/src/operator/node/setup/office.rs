@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 use tr::tr;
 use wattle_checks::fault;
-use wattle_client::api::{BrowserKeys, FaultCode, Invitation};
+use wattle_client::api::{BrowserKeys, ComparedMonth, FaultCode, Invitation};
 use wattle_client::clock::wall_ms;
 use wattle_client::{Client, system};
 use wattle_formats::keys::PublicKey;
@@ -24,11 +24,48 @@ use crate::shared::terminal::output::Output;
 use crate::shared::terminal::{messages, question};
 
 const POLL: Duration = Duration::from_secs(1);
+/// How long a month must stay unchanged before its review is offered, because the clerk may still
+/// be entering it.
+const REVIEW_PAUSE: Duration = Duration::from_secs(15);
 
 /// The part of `wattle invite --code --json` that is needed here.
 #[derive(Deserialize)]
 struct Grant {
     key: PublicKey,
+}
+
+/// The reviews of months that a browser has changed.
+struct Reviews {
+    asked: Instant,
+    /// Their entries at that time.
+    waiting: BTreeSet<u64>,
+    offered: BTreeSet<u64>,
+}
+
+impl Reviews {
+    fn new() -> Reviews {
+        Reviews {
+            asked: Instant::now(),
+            waiting: BTreeSet::new(),
+            offered: BTreeSet::new(),
+        }
+    }
+
+    /// Those that have not changed for a while, and were not offered yet.
+    fn due(&mut self, client: &Client) -> Option<BTreeSet<u64>> {
+        if self.asked.elapsed() < REVIEW_PAUSE {
+            return None;
+        }
+        let months = client.changes(None);
+        self.asked = Instant::now();
+        let months = months.ok()?.unwrap_or_default().months;
+
+        let current = BTreeSet::from_iter(months.iter().map(ComparedMonth::newest_entry));
+        let due = &(&current & &self.waiting) - &self.offered;
+        self.waiting = current;
+        self.offered.extend(&due);
+        (!due.is_empty()).then_some(due)
+    }
 }
 
 impl Setup<'_> {
@@ -102,6 +139,7 @@ impl Setup<'_> {
     pub(super) fn attend(&self, node: &mut Node, client: &Client) -> Result<(), Failure> {
         let mut offered = BTreeSet::new();
         let mut was_held = false;
+        let mut reviews = Reviews::new();
         loop {
             node.check_running()?;
 
@@ -118,6 +156,9 @@ impl Setup<'_> {
             {
                 report(self.sign(&(&waiting - &offered)));
                 offered = waiting;
+            }
+            if let Some(entries) = messages::suppressed(|| reviews.due(client)) {
+                report(self.sign(&entries));
             }
             std::thread::sleep(POLL);
         }

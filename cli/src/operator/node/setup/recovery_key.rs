@@ -6,11 +6,13 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 use tr::tr;
 use wattle_client::api::Invitation;
+use wattle_client::system;
 use wattle_formats::registration::Role;
 
 use super::backup_choice::is_inside;
 use super::mirror::{self, LOCKED_KEYS};
 use super::{Setup, office};
+use crate::shared::changes::review::warn;
 use crate::shared::client::park::Park;
 use crate::shared::files::{folder, secret};
 use crate::shared::machines::exposed_keys::Exposure;
@@ -109,14 +111,33 @@ impl Setup<'_> {
             return Err(Failure::usage(what, tr!("choose another file")));
         }
 
+        self.question_backup_disk(file)?;
+
         let new = [format!("--new={}", file.display())];
         self.quietly("recovery key --no-passphrase", &new, &self.settings())?;
-        let _ = wattle_client::system::copy_owner(&self.office, file);
+        let _ = system::copy_owner(&self.office, file);
         let text = tr!(
             "Lock {} away from this computer and its backup. Whoever has it controls the park.",
             file.display()
         );
         inform!("{text}");
+        Ok(())
+    }
+
+    /// That one disk would control the park, and be lost together with the backup.
+    fn question_backup_disk(&self, file: &Path) -> Result<(), Failure> {
+        let disk = file.parent().and_then(system::disk_of);
+        if disk.is_none() || disk != self.progress.backup.as_deref().and_then(system::disk_of) {
+            return Ok(());
+        }
+
+        warn(&tr!(
+            "the backup is on that disk too, so whoever gets the disk can take over the park"
+        ));
+        if question::ask_yes_no(self.given, &tr!("Use it anyway?")) == Some(false) {
+            let what = tr!("no recovery key was saved");
+            return Err(Failure::usage(what, tr!("choose another disk")));
+        }
         Ok(())
     }
 
