@@ -28,6 +28,7 @@ use serde::de::DeserializeOwned;
 use tr::tr;
 use wattle_client::api::Status;
 use wattle_client::{Client, system};
+use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{NodeId, ParticipantId};
 use wattle_words::shown;
 use wattle_words::terminal::line;
@@ -142,11 +143,12 @@ impl Setup<'_> {
         is_attended: bool,
         output: &mut Output<'_>,
     ) -> Result<(), Failure> {
-        let is_restored = self.progress.restored_until_ms.is_some();
-        let has_new_keys = !self.progress.has_defaults || args.forgot_passphrase.is_some();
-        let needs_keys = is_attended || is_restored || has_new_keys;
         let earlier_backup = self.progress.backup.clone();
         let is_backup_chosen = self.choose_backup(args.backup.as_deref())?;
+        self.offer_restore(args)?;
+        let has_new_keys = !self.progress.has_defaults || args.forgot_passphrase.is_some();
+        let is_restored = self.progress.restored_until_ms.is_some() || args.restore.is_some();
+        let needs_keys = is_attended || is_restored || has_new_keys;
         let key_file = args
             .recovery_key
             .as_deref()
@@ -160,7 +162,7 @@ impl Setup<'_> {
         }
         // A wrong passphrase should stop the command before the node starts.
         if needs_keys {
-            unlock(self.given)?;
+            unlock_file(self.given, &self.office.join(REGISTRAR_KEY))?;
         }
         if args.service && !self.progress.is_service {
             self.install_units()?;
@@ -188,6 +190,10 @@ impl Setup<'_> {
             self.return_to_backup(earlier_backup)?;
         }
         output.print(&summary, |writer| summary.write(writer))?;
+        // Until its ID is printed, a repeated command continues the restore.
+        if self.progress.restored_until_ms.take().is_some() {
+            self.save()?;
+        }
         let Some(client) = client.filter(|_| is_attended) else {
             if summary.invitation.is_some() {
                 inform!("{}", office::confirmation_hint());
@@ -263,6 +269,8 @@ impl Setup<'_> {
         })?;
 
         if has_moved {
+            // A node that has rejoined knows the park only once it has caught up.
+            messages::suppressed(|| node.wait_until(|status| is_member(status, status.node)))?;
             self.quietly("login", &self.address.urls(), &self.settings())?;
             let earlier = self.progress.installed.replace(self.address.clone());
             let earlier = earlier.filter(|it| it.host.is_some() && self.address.host.is_some());
@@ -300,6 +308,7 @@ impl Setup<'_> {
         let was_running = process::is_running(&self.node);
         if was_running {
             self.back_up();
+            self.save_unsealed();
         }
         process::stop(&self.node_settings())?;
         if was_running {
@@ -311,6 +320,7 @@ impl Setup<'_> {
     /// Stops the node and its keeper at once.
     fn halt(&self) -> Result<(), Failure> {
         self.stop_keeper()?;
+        self.save_unsealed();
         messages::suppressed(|| process::stop(&self.node_settings()))
     }
 
@@ -415,15 +425,16 @@ impl Setup<'_> {
     }
 }
 
-/// Reads the registrar's key. Someone who mistypes its passphrase gets two more tries.
-fn unlock(settings: &Settings) -> Result<(), Failure> {
-    let path = settings.data_dir()?.join(REGISTRAR_KEY);
-    let read = || secret::read_key(settings, &path).map(drop);
+/// Reads an office key. Someone who mistypes its passphrase gets two more tries.
+fn unlock_file(settings: &Settings, path: &Path) -> Result<SigningKey, Failure> {
+    let read = || secret::read_key(settings, path);
     let is_typed = question::is_possible(settings) && settings.passphrase_file.is_none();
     let retries = if is_typed { 2 } else { 0 };
     for _ in 0..retries {
-        let Err(failure) = read() else { return Ok(()) };
-        failure.report();
+        match read() {
+            Ok(key) => return Ok(key),
+            Err(failure) => failure.report(),
+        };
     }
 
     read().inspect_err(|_| {

@@ -10,7 +10,7 @@ use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 
 /// How long a node may take to answer, where its address may be outdated.
-const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
+pub(crate) const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Saves the list of the node that answers. Addresses from a flag or variable are used as given.
 pub(crate) fn learn(client: &Client, settings: &Settings) {

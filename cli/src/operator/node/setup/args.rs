@@ -62,6 +62,14 @@ pub(crate) struct SetupArgs {
     #[arg(long, requires = "restore")]
     pub(crate) yes: bool,
 
+    /// Continue the park or history of this copy, by the name that --restore lists
+    #[arg(long, value_name = "NAME", requires = "restore")]
+    pub(crate) copy: Option<String>,
+
+    /// Restore although a node or a backup that may have newer entries cannot be read
+    #[arg(long, requires = "restore")]
+    pub(crate) without_missing: bool,
+
     /// Start a copy of the data directory, because the original was stopped first and is gone
     #[arg(long)]
     pub(crate) moved: bool,

@@ -12,9 +12,8 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::registration::NodeId;
 use wattle_words::shown;
 
-use super::mirror::{self, Mirror};
 use super::summary::BackupSummary;
-use super::{Setup, answers, process, sudo};
+use super::{Setup, answers, mirror, process, sudo};
 use crate::shared::changes::review::warn;
 use crate::shared::client::restore::replay;
 use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
@@ -25,7 +24,7 @@ use crate::shared::machines::node_config::CONFIG_FILE;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::messages;
 
-const POSITION_FILE: &str = "backup-position.json";
+pub(super) const POSITION_FILE: &str = "backup-position.json";
 /// Lists the office's events that a newer backup lacks.
 const UNSAVED_FILE: &str = "not-restored.txt";
 
@@ -50,7 +49,8 @@ pub(super) struct Folder {
 pub(super) struct Rounds {
     pub(super) folder: Folder,
     pub(super) ledger: Continuous,
-    mirror: Mirror,
+    /// The keys that the last round left out.
+    unencrypted_keys: Vec<String>,
     /// Whether the ledger conflicts with the backup, which no further round can change.
     pub(super) has_conflict: bool,
 }
@@ -158,7 +158,7 @@ impl Setup<'_> {
             if self.progress.is_service {
                 self.back_up_by_service(&rounds.folder)?;
             }
-            Ok::<_, Failure>(rounds.mirror.unencrypted_keys)
+            Ok::<_, Failure>(rounds.unencrypted_keys)
         };
         match messages::suppressed(round) {
             Ok(unencrypted_keys) => {
@@ -175,7 +175,7 @@ impl Setup<'_> {
         Ok(Rounds {
             ledger: Continuous::new(&folder.path, &settings)?,
             folder,
-            mirror: Mirror::default(),
+            unencrypted_keys: Vec::new(),
             has_conflict: false,
         })
     }
@@ -188,7 +188,7 @@ impl Setup<'_> {
             let status = process::status(&self.node_settings());
             self.check_folder(folder)?;
             return status.map_or(Ok(()), |it| {
-                self.save_office(&it, folder, &mut rounds.mirror)
+                self.save_office(&it, folder, &mut rounds.unencrypted_keys)
             });
         }
 
@@ -203,7 +203,7 @@ impl Setup<'_> {
                 );
                 return Err(Failure::new(Exit::Failure, told.chain.join(": "), next));
             }
-            saved.and_then(|()| self.save_office(status, folder, &mut rounds.mirror))
+            saved.and_then(|()| self.save_office(status, folder, &mut rounds.unencrypted_keys))
         })
     }
 
@@ -231,16 +231,16 @@ impl Setup<'_> {
         &self,
         status: &Status,
         folder: &Folder,
-        mirror: &mut Mirror,
+        unencrypted_keys: &mut Vec<String>,
     ) -> Result<(), Failure> {
         // A restore may have marked the folder while the ledger was saved.
         self.check_folder(folder)?;
-        mirror.copy(&self.office, &folder.files)?;
-        mirror.copy_entry(
+        *unencrypted_keys = mirror::copy(&self.office, &folder.files)?;
+        mirror::copy_entry(
             &self.office.join(answers::FILE),
             &folder.files.join(answers::FILE),
         )?;
-        mirror.copy_entry(
+        mirror::copy_entry(
             &self.node.join(CONFIG_FILE),
             &folder.files.join(CONFIG_FILE),
         )?;

@@ -7,7 +7,10 @@ use tr::tr;
 use wattle_client::system;
 use wattle_words::shown;
 
-use super::{Setup, mirror, sudo};
+use super::answers::Progress;
+use super::args::SetupArgs;
+use super::{Setup, mirror, restore, sudo};
+use crate::shared::changes::review::warn;
 use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
 use crate::shared::exports::backup::{backups_in, forget_destinations};
 use crate::shared::files::folder;
@@ -125,16 +128,37 @@ impl Setup<'_> {
         }
         let probe = path.join(format!(".wattle-{}", std::process::id()));
         folder::replace(&probe, b"").and_then(|()| folder::remove(&probe))?;
-
-        if !self.office.join(GENESIS_FILE).exists() && !backups_in(&path).is_empty() {
-            let text = tr!(
-                "That directory has the backup of another park. To continue that park instead, \
-                 press Ctrl-C and run: wattle setup --restore {}",
-                shown::path(&path)
-            );
-            inform!("{text}");
-        }
         Ok(path)
+    }
+
+    /// On a new computer, people first type the command that they know.
+    pub(super) fn offer_restore(&mut self, args: &SetupArgs) -> Result<(), Failure> {
+        let Some(path) = self.progress.backup.clone() else {
+            return Ok(());
+        };
+        if self.office.join(GENESIS_FILE).exists() || backups_in(&path).is_empty() {
+            return Ok(());
+        }
+
+        let prompt = tr!(
+            "{} has the backup of a park. Continue that park instead of starting a new one?",
+            shown::path(&path)
+        );
+        match question::ask_yes_no(self.given, &prompt) {
+            Some(true) => {
+                restore::run(&path, args, None, self.given)?;
+                self.progress = Progress::read(&self.office)?.expect("a restore saves its answers");
+                self.node = self.progress.node_directory(&self.office);
+                self.address = self.progress.address.clone();
+            }
+            Some(false) => {}
+            None => warn(&tr!(
+                "{0} has the backup of another park. To continue that park, run wattle setup \
+                 --stop, and then: wattle setup --restore {0}",
+                shown::path(&path)
+            )),
+        }
+        Ok(())
     }
 
     /// Lets the rounds start in the chosen folder, also if an earlier backup has vanished there.

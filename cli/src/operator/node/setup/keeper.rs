@@ -98,6 +98,7 @@ impl Setup<'_> {
             self.progress = progress;
 
             if let Err(failure) = self.check_mark() {
+                self.save_unsealed();
                 return process::stop(&self.node_settings()).and(Err(failure));
             }
             if let Some(_lock) = closing {

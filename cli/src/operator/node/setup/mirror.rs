@@ -1,11 +1,10 @@
 //! Copies the office's files to its backup folder and back. Only files with known names are
 //! copied, because any other may be a passphrase, the recovery key or `network.key`.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, ErrorKind};
-use std::path::{Path, PathBuf};
-use std::time::SystemTime;
+use std::path::Path;
 
 use wattle_client::durable;
 use wattle_formats::hash::sha256;
@@ -16,7 +15,7 @@ use crate::shared::terminal::failure::Failure;
 /// Holds the keys whose passphrase was forgotten.
 pub(super) const LOCKED_KEYS: &str = "locked-keys";
 /// Holds the keys that a backup's have replaced.
-const REPLACED_KEYS: &str = "replaced-keys";
+pub(super) const REPLACED_KEYS: &str = "replaced-keys";
 
 /// Certificates are copied too.
 const FILES: [&str; 7] = [
@@ -30,85 +29,75 @@ const FILES: [&str; 7] = [
 ];
 const DIRECTORIES: [&str; 5] = ["corrections", "issued", "layouts", LOCKED_KEYS, "outbox"];
 
-#[derive(Default)]
-pub(super) struct Mirror {
-    /// The size and time that each file had when it was last copied.
-    copied: HashMap<PathBuf, (u64, SystemTime)>,
-    /// The keys that the last copy left out.
-    pub(super) unencrypted_keys: Vec<String>,
+/// Updates a copy of the office's files. It keeps the keys that the office has deleted. Returns
+/// the keys that it has left out, because they are not encrypted.
+pub(super) fn copy(from: &Path, to: &Path) -> Result<Vec<String>, Failure> {
+    let mut unencrypted_keys = Vec::new();
+    for name in names(from)? {
+        let source = from.join(&name);
+        if is_key(&name) && source.is_file() && !is_encrypted(&folder::read(&source)?) {
+            unencrypted_keys.push(name);
+        } else if is_saved(&name) {
+            copy_entry(&source, &to.join(&name))?;
+        }
+    }
+
+    // A restore would bring them back in the place of keys that can be used.
+    let locked = names(&from.join(LOCKED_KEYS))?;
+    let mut gone = locked
+        .iter()
+        .filter(|it| is_key(it) && !from.join(it).exists());
+    gone.try_for_each(|name| folder::remove(&to.join(name)))?;
+    Ok(unencrypted_keys)
 }
 
-impl Mirror {
-    /// Updates a copy of the office's files. It keeps the keys that the office has deleted.
-    pub(super) fn copy(&mut self, from: &Path, to: &Path) -> Result<(), Failure> {
-        self.unencrypted_keys.clear();
-        for name in names(from)? {
-            let source = from.join(&name);
-            if is_key(&name) && source.is_file() && !is_encrypted(&folder::read(&source)?) {
-                self.unencrypted_keys.push(name);
-            } else if is_saved(&name) {
-                self.copy_entry(&source, &to.join(&name))?;
-            }
-        }
-
-        // A restore would bring them back in the place of keys that can be used.
-        let locked = names(&from.join(LOCKED_KEYS))?;
-        let mut gone = locked
-            .iter()
-            .filter(|it| is_key(it) && !from.join(it).exists());
-        gone.try_for_each(|name| folder::remove(&to.join(name)))
+/// Copies a file or a directory where it differs. The target is read every time, because its disk
+/// may have been pulled or exchanged.
+pub(super) fn copy_entry(from: &Path, to: &Path) -> Result<(), Failure> {
+    let is_directory = fs::symlink_metadata(from).is_ok_and(|it| it.is_dir());
+    if !is_directory {
+        return match copy_file(from, to) {
+            // Another command has just removed it.
+            Err(error) if error.kind() == ErrorKind::NotFound && !from.exists() => Ok(()),
+            copied => copied.map_err(|error| Failure::file("write", to, &error)),
+        };
     }
 
-    /// Copies a file or a directory where it differs.
-    pub(super) fn copy_entry(&mut self, from: &Path, to: &Path) -> Result<(), Failure> {
-        let is_directory = fs::symlink_metadata(from).is_ok_and(|it| it.is_dir());
-        if !is_directory {
-            return match self.copy_file(from, to) {
-                // Another command has just removed it.
-                Err(error) if error.kind() == ErrorKind::NotFound && !from.exists() => Ok(()),
-                copied => copied.map_err(|error| Failure::file("write", to, &error)),
-            };
-        }
+    folder::create(to)?;
+    let present = names(from)?;
+    for name in &present {
+        copy_entry(&from.join(name), &to.join(name))?;
+    }
+    // An event that has left the outbox must not be sent again after a restore.
+    let mut removed = names(to)?.into_iter().filter(|it| !present.contains(it));
+    removed.try_for_each(|name| folder::remove(&to.join(name)))
+}
 
-        folder::create(to)?;
-        let present = names(from)?;
-        for name in &present {
-            self.copy_entry(&from.join(name), &to.join(name))?;
-        }
-        // An event that has left the outbox must not be sent again after a restore.
-        let mut removed = names(to)?.into_iter().filter(|it| !present.contains(it));
-        removed.try_for_each(|name| folder::remove(&to.join(name)))
+fn copy_file(from: &Path, to: &Path) -> io::Result<()> {
+    if !fs::symlink_metadata(from)?.is_file() {
+        return Ok(());
     }
 
-    fn copy_file(&mut self, from: &Path, to: &Path) -> io::Result<()> {
-        let metadata = fs::symlink_metadata(from)?;
-        let version = (metadata.len(), metadata.modified()?);
-        if !metadata.is_file() || self.copied.get(from) == Some(&version) && to.exists() {
-            return Ok(());
-        }
-
-        let bytes = fs::read(from)?;
-        if !has_plain_key(&bytes) && fs::read(to).ok().as_ref() != Some(&bytes) {
-            durable::replace(to, &bytes)?;
-        }
-        self.copied.insert(from.to_owned(), version);
-        Ok(())
+    let bytes = fs::read(from)?;
+    if fs::read(to).ok().as_ref() != Some(&bytes) && !has_plain_key(&bytes) {
+        durable::replace(to, &bytes)?;
     }
+    Ok(())
 }
 
 /// Brings back a backup's files. Those that the office has stay, unless the backup is newer.
 pub(super) fn fetch(backup: &Path, office: &Path, is_newer: bool) -> Result<(), Failure> {
-    let mut mirror = Mirror::default();
     for name in names(backup)?.into_iter().filter(|it| is_saved(it)) {
         let saved = backup.join(&name);
         let own = office.join(&name);
-        if own.exists() && !is_newer {
+        let is_emptied = fs::metadata(&saved).is_ok_and(|it| it.is_file() && it.len() == 0);
+        if is_emptied || own.exists() && !is_newer {
             continue;
         }
         if is_key(&name) && own.exists() && folder::read(&own)? != folder::read(&saved)? {
             set_aside(&own, REPLACED_KEYS)?;
         }
-        mirror.copy_entry(&saved, &own)?;
+        copy_entry(&saved, &own)?;
     }
     Ok(())
 }
@@ -147,7 +136,7 @@ fn has_plain_key(bytes: &[u8]) -> bool {
     text.matches("PRIVATE KEY-----").count() > text.matches("ENCRYPTED PRIVATE KEY-----").count()
 }
 
-fn is_saved(name: &str) -> bool {
+pub(super) fn is_saved(name: &str) -> bool {
     is_key(name) || name.ends_with(".crt") || FILES.contains(&name) || DIRECTORIES.contains(&name)
 }
 
@@ -202,12 +191,11 @@ mod tests {
             ("corrections/2026-12/input", "readings"),
         ]);
         let backup = directory_with(&[]);
-        let mut mirror = Mirror::default();
-        mirror.copy(office.path(), backup.path()).unwrap();
+        let unencrypted_keys = copy(office.path(), backup.path()).unwrap();
 
         let expected = "corrections layouts meter-12.pem registrar.pem registrar.pem.old-1a2b3c4d";
         assert_eq!(listed(backup.path()), expected);
-        assert_eq!(mirror.unencrypted_keys, ["tenant-3.pem"]);
+        assert_eq!(unencrypted_keys, ["tenant-3.pem"]);
     }
 
     #[test]
@@ -218,9 +206,7 @@ mod tests {
             ("meter-1.pem", ENCRYPTED),
             ("treasurer.pem", ENCRYPTED),
         ]);
-        Mirror::default()
-            .copy(office.path(), backup.path())
-            .unwrap();
+        copy(office.path(), backup.path()).unwrap();
 
         assert_eq!(listed(backup.path()), "locked-keys outbox treasurer.pem");
         assert_eq!(listed(&backup.path().join(LOCKED_KEYS)), "meter-1.pem");

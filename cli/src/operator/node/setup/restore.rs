@@ -1,53 +1,64 @@
-//! `wattle setup --restore`: the declared restore of the recovery guide, on this one computer.
+//! `wattle setup --restore`: continues a park on this computer, by one rule.
+//!
+//! It lists every copy of the ledger, and asks every member. A park that still has a leader is
+//! rejoined. One that has other voters is never restored here. Otherwise the newest copy becomes
+//! the declared restore of the recovery guide.
 //!
 //! The new node is built beside the old one and takes its place last, so the command can be
 //! repeated after any interruption. The usual start then certifies and runs it.
 
+mod copies;
+mod directory;
+mod keys;
+mod members;
+mod rejoin;
+
 use std::path::{Path, PathBuf};
 
 use tr::tr;
-use wattle_client::export::Backup;
-use wattle_client::{local, system};
-use wattle_formats::hex;
-use wattle_formats::keys::SigningKey;
-use wattle_formats::registration::NodeId;
-use wattle_words::{display_name, shown};
+use wattle_client::local::BACKUP_FOLDER;
+use wattle_client::roster::{self, Roster};
+use wattle_formats::keys::PublicKey;
+use wattle_words::shown;
 
-use super::answers::{Address, NODE_FOLDER, ParkAnswers, Progress};
+use super::answers::{NODE_FOLDER, Progress};
 use super::args::SetupArgs;
-use super::backup::{Folder, Position};
-use super::rewind::HISTORY;
+use super::backup::Folder;
 use super::summary::RestoreSummary;
-use super::{Setup, files, lock, office, process, recovery_key, unlock};
-use crate::operator::node::join::{directory, service};
+use super::{Setup, lock, office, process, recovery_key};
+use crate::operator::node::join::service;
+use crate::operator::node::members::OFFICE_PORT;
 use crate::shared::changes::review::warn;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::shared::client::restore::rejected;
-use crate::shared::client::trust::GENESIS_FILE;
-use crate::shared::exports::backup::backups_in;
+use crate::shared::client::trust::{self, GENESIS_FILE};
 use crate::shared::exports::backup::source::Source;
 use crate::shared::files::settings::Settings;
 use crate::shared::files::{folder, secret};
 use crate::shared::machines::node_config::CONFIG_FILE;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::{messages, question};
+use copies::{Copies, LedgerCopy};
+use members::{Known, Survey};
 
 /// Holds the new node until it is complete.
 const STAGING: &str = "restoring";
-/// The settings of the old `node.toml` that need no other file, and so can be kept.
-const KEPT_SETTINGS: [&str; 4] = ["clock", "hide_names", "public_url", "raft"];
-/// Those that name files which no backup has.
-const LOST_SETTINGS: [&str; 5] = ["event_key", "follow", "public_tls", "webhooks", "witness"];
+/// Holds what an attempt has downloaded or mended. The next attempt starts without it.
+const SCRATCH: &str = "restoring-copies";
+const NETWORK_KEY: &str = "network.key";
 
 struct Restore<'a> {
     args: &'a SetupArgs,
     settings: &'a Settings,
     office: &'a Path,
-    source: Source,
+    scratch: &'a Path,
     /// The folder of setup that the backup is in. A plain backup or an export has none.
     folder: Option<Folder>,
+    /// The old node's records, as the newest backup has them.
+    records: Option<PathBuf>,
     /// The park that the office's directory already has.
-    local: Option<&'a Setup<'a>>,
+    saved: Option<&'a Setup<'a>>,
+    has_other_park: bool,
 }
 
 pub(super) fn run(
@@ -58,128 +69,181 @@ pub(super) fn run(
 ) -> Result<(), Failure> {
     let office = settings.data_dir()?;
     let _lock = lock(office)?;
-    let local = saved.filter(|it| it.progress.installed.is_some() || it.progress.has_defaults);
-    if let Some(local) = local {
-        let is_built = office.join(NODE_FOLDER).exists() || local.node.join(CONFIG_FILE).exists();
-        if local.progress.restored_until_ms.is_some() && is_built {
+    let is_of_setup = saved.is_some();
+    let saved = saved.filter(|it| it.progress.installed.is_some() || it.progress.has_defaults);
+    if let Some(saved) = saved {
+        if saved.has_unfinished_restore() {
             return Ok(());
         }
-        if process::is_running(&local.node) && local.check_mark().is_ok() {
-            let what = tr!("the park is running on this computer");
-            let next = tr!("omit --restore, or first run: wattle setup --stop");
-            return Err(Failure::usage(what, next));
+        if process::is_running(&saved.node) {
+            if saved.check_mark().is_ok() {
+                let what = tr!("the park is running on this computer");
+                let next = tr!("omit --restore, or first run: wattle setup --stop");
+                return Err(Failure::usage(what, next));
+            }
+            saved.halt()?;
         }
     }
 
     let from = std::path::absolute(from).map_err(|error| Failure::file("read", from, &error))?;
-    let source = Source::verify(&newest_at(&from), None, Vec::new(), settings)?;
-    let places = source.backup.ancestors().take(2);
-    let folder = places
-        .map(|it| Folder::of(it, source.ledger.genesis()))
-        .find(Folder::is_present);
+    let scratch = office.join(SCRATCH);
+    folder::remove(&scratch).and_then(|()| folder::create(&scratch))?;
+    let mut copies = Copies::find(&from, saved.map(|saved| saved.node.as_path()), &scratch)?;
+    copies.choose_park(args.copy.as_deref(), settings)?;
+
+    let genesis = copies.newest().genesis();
+    messages::suppressed(|| trust::pin(&scratch.join(GENESIS_FILE), genesis.clone()))?;
+    let mut folders = from.ancestors().take(2).map(|at| Folder::of(at, genesis));
+    let backup = copies.verified.iter().find(|it| it.name != copies::LOCAL);
     let restore = Restore {
         args,
         settings,
         office,
-        source,
-        folder,
-        local,
+        scratch: &scratch,
+        folder: folders.find(Folder::is_present),
+        records: backup.map(|backup| backup.place.join(BACKUP_FOLDER)),
+        saved,
+        has_other_park: directory::has_other_park(office, is_of_setup, genesis)?,
     };
-    restore.run()
-}
-
-/// A directory that got single backups before setup used it has one at its top too.
-fn newest_at(from: &Path) -> PathBuf {
-    let Some(top) = Backup::read(from) else {
-        return from.to_owned();
-    };
-    let mut all = backups_in(from);
-    all.retain(|it| it.origin == top.origin);
-    all.push(top);
-    Backup::newest(&all)
-        .map_or(from, |it| &it.directory)
-        .to_owned()
+    restore.run(copies)?;
+    folder::remove(&scratch)
 }
 
 impl Restore<'_> {
-    fn run(mut self) -> Result<(), Failure> {
-        if self.source.ledger.members().membership().voters.len() > 1 {
-            return Err(self.leave_to_guide()?);
+    fn run(&self, mut copies: Copies) -> Result<(), Failure> {
+        let survey = Survey::take(&self.known(), copies.newest(), &self.probe_settings())?;
+        copies.print();
+        for member in &survey.answering {
+            inform!("  {}", member.line());
         }
-        self.check_newest()?;
-        let earlier = self.earlier_progress()?;
-        self.confirm(earlier.as_ref())?;
+        if let Some(leader) = survey.leader() {
+            return self.rejoin(leader, &survey, copies.newest());
+        }
 
-        self.local.map_or(Ok(()), Setup::halt)?;
-        self.fetch_files()?;
-        self.source.keys = self.signers()?;
-        let progress = self.progress(earlier)?;
-        let staging = self.office.join(STAGING);
-        self.build_node(&progress, &staging)?;
+        let mut doubts = Vec::from_iter(self.add_newer_copy(&survey, &mut copies));
+        let chosen = copies.choose_history(self.args.copy.as_deref(), self.settings)?;
+        doubts.extend(copies.doubts(&chosen));
+        if !survey.other_voters.is_empty() {
+            doubts.iter().for_each(|doubt| warn(doubt));
+            self.fetch_files(&chosen, chosen.name == copies::LOCAL, &[])?;
+            return Err(other_voters(&survey, &chosen));
+        }
 
-        self.mark(&progress)?;
-        self.retire_node()?;
-        progress.save(self.office)?;
-        folder::rename(&staging, &self.office.join(NODE_FOLDER))?;
-        system::sync_parent(&staging).map_err(|error| Failure::file("write", self.office, &error))
+        let mut silent = survey.other_learners.clone();
+        silent.retain(|node| !survey.answers(*node));
+        if !silent.is_empty() {
+            let nodes = members::list(&silent);
+            doubts.push(tr!("these nodes do not answer: {}", nodes));
+        }
+        self.accept_doubts(&doubts)?;
+        self.restore(chosen)?;
+
+        if !survey.other_learners.is_empty() {
+            warn(&tr!(
+                "these nodes are no longer members, and must join again with wattle node \
+                 register: {}",
+                members::list(&survey.other_learners)
+            ));
+        }
+        Ok(())
     }
 
-    /// Other voters may have survived with newer entries, so one computer cannot decide.
-    fn leave_to_guide(&self) -> Result<Failure, Failure> {
-        let guide = tr!("follow docs/guides/operator/backup-and-recovery.md");
-        let mut what = tr!("this park has several voters, so setup does not restore its ledger");
+    /// The park in the office's directory, if it is the one that is restored.
+    fn local(&self) -> Option<&Setup<'_>> {
+        self.saved.filter(|_| !self.has_other_park)
+    }
+
+    /// Setup's answers in the folder. Without them, they are asked again.
+    fn saved_progress(&self) -> Option<Progress> {
+        Progress::read(&self.folder.as_ref()?.files).ok()?
+    }
+
+    fn known(&self) -> Known {
+        let mut known = Known::default();
+        let saved = self.saved_progress();
+        for progress in saved
+            .iter()
+            .chain(self.local().map(|local| &local.progress))
+        {
+            known.own_nodes.insert(progress.node);
+            known.own_urls.insert(progress.address.url());
+        }
+
         if let Some(folder) = &self.folder {
-            folder.fetch(self.office)?;
-            let files = tr!(
-                "the office's files are back in {}",
-                shown::path(self.office)
-            );
-            what = tr!("{0}; {1}", what, files);
+            let marked = folder.position().map(|position| position.node);
+            known.own_nodes.extend(marked);
+            known.rosters.push(Roster::read(&folder.files));
         }
-        Ok(Failure::new(Exit::Failure, what, guide))
+        if !self.has_other_park {
+            known.rosters.push(Roster::read(self.office));
+        }
+        known
     }
 
-    /// The backup's disk may have been unplugged for weeks while the park here went on.
-    fn check_newest(&self) -> Result<(), Failure> {
-        let Some(local) = self.local else {
-            return Ok(());
+    fn office_settings(&self) -> Settings {
+        let mut settings = self.settings.clone();
+        (settings.ca, settings.proxy) = (None, None);
+        settings
+    }
+
+    /// The settings for asking the members, which write nothing to the office's own files.
+    fn probe_settings(&self) -> Settings {
+        self.office_settings().in_directory(self.scratch)
+    }
+
+    /// Downloads the ledger of a member that is ahead of every copy. Returns why it could not.
+    fn add_newer_copy(&self, survey: &Survey, copies: &mut Copies) -> Option<String> {
+        let member = survey.answering.first()?;
+        let is_named = self.args.copy == Some(member.name());
+        if member.age() <= copies.newest().age() && !is_named {
+            return None;
+        }
+
+        let place = self.scratch.join(member.name());
+        let settings = self.probe_settings();
+        let download = || {
+            let client = settings.client_of(std::slice::from_ref(&member.url))?;
+            let is_active = |key: &PublicKey| client.key(key).is_ok_and(|it| it.revoked.is_none());
+            let registrar = self.find_key(REGISTRAR_KEY, &is_active)?;
+            member.download(&registrar.file, &place, &settings)?;
+            Source::read(&place, &place.with_extension("mended"))
         };
-        let history =
-            Backup::read(&local.node.join(HISTORY)).filter(|_| local.check_mark().is_ok());
-        let Some(history) = history.filter(|it| it.entries > self.source.ledger.size()) else {
-            return Ok(());
+        let cause = match self.args.forgot_passphrase.is_none().then(download) {
+            Some(Ok(source)) => {
+                copies.add(member.name(), place, Ok(source));
+                return None;
+            }
+            Some(Err(failure)) => copies::cause(&failure),
+            None => tr!("the passphrase is forgotten"),
         };
-        let what = tr!(
-            "the backup in {} has more entries",
-            history.directory.display()
-        );
-        Err(Failure::usage(
-            what,
-            tr!("restore that one, or move it away"),
+        Some(tr!(
+            "{0} has newer entries, which cannot be downloaded ({1}); on that machine, save them \
+             in the backup directory with: wattle backup --out DIR/park-copy",
+            member.name(),
+            cause
         ))
     }
 
-    /// Setup's answers, from this computer if it has them, and otherwise from the folder.
-    fn earlier_progress(&self) -> Result<Option<Progress>, Failure> {
-        match (self.local, &self.folder) {
-            (Some(_), _) => Progress::read(self.office),
-            (None, Some(folder)) => Progress::read(&folder.files),
-            (None, None) => Ok(None),
+    fn accept_doubts(&self, doubts: &[String]) -> Result<(), Failure> {
+        doubts.iter().for_each(|doubt| warn(doubt));
+        let prompt = tr!("Their newer entries would be lost. Restore without them?");
+        if doubts.is_empty()
+            || self.args.without_missing
+            || question::ask_yes_no(self.settings, &prompt) == Some(true)
+        {
+            return Ok(());
         }
+        Err(Failure::usage(
+            tr!("nothing was restored, because a copy that may be newer cannot be read"),
+            tr!(
+                "make it available and repeat this command, or if it is lost, add \
+                 --without-missing"
+            ),
+        ))
     }
 
     /// A computer that does not answer may only be asleep, so only the user can know.
-    fn confirm(&self, earlier: Option<&Progress>) -> Result<(), Failure> {
-        let address = earlier.map(|it| &it.address);
-        let answers = |url: &String| {
-            let client = self.settings.connect(std::slice::from_ref(url));
-            let genesis = client.ok().and_then(|it| it.discover().ok());
-            genesis.as_ref() == Some(self.source.ledger.genesis())
-        };
-        if let Some(url) = address.map(Address::url).filter(answers) {
-            warn(&tr!("the park still answers at {}", url));
-        }
-
+    fn confirm(&self) -> Result<(), Failure> {
         let prompt =
             tr!("Is the park's old computer gone, so that it will never run the park again?");
         if self.args.yes || question::ask_yes_no(self.settings, &prompt) == Some(true) {
@@ -191,92 +255,33 @@ impl Restore<'_> {
         ))
     }
 
-    /// Version 0.8.0 had people save only the keys, so the other files may have to be made again.
-    fn fetch_files(&self) -> Result<(), Failure> {
-        if let Some(folder) = &self.folder {
-            folder.fetch(self.office)?;
-        }
-        messages::suppressed(|| self.source.prepare(self.office))?;
+    /// Signs the plan that names a new node, and has `wattled` build its data.
+    fn restore(&self, mut chosen: LedgerCopy) -> Result<(), Failure> {
+        chosen.source.announce_end();
+        self.confirm()?;
 
-        let policy = self.office.join("policy");
-        if !policy.exists() {
-            let text = self.source.ledger.genesis().policy().to_string();
-            folder::write_new(&policy, text.as_bytes(), false)?;
-        }
-        Ok(())
-    }
-
-    fn signers(&self) -> Result<Vec<SigningKey>, Failure> {
-        if let Some(file) = &self.args.forgot_passphrase {
-            let file = recovery_key::file_at(file);
-            return Ok(vec![secret::read_key(self.settings, &file)?]);
-        }
-
-        let paths = [REGISTRAR_KEY, TREASURER_KEY].map(|it| self.office.join(it));
-        if let Some(missing) = paths.iter().find(|it| !it.exists()) {
-            let next = tr!(
-                "copy the saved *.pem files into {}, or add --forgot-passphrase with the recovery \
-                 key's file",
-                shown::path(self.office)
-            );
-            return Err(Failure::usage(
-                tr!("{} does not exist", missing.display()),
-                next,
-            ));
-        }
-        unlock(self.settings)?;
-        paths
-            .iter()
-            .map(|it| secret::read_key(self.settings, it))
-            .collect()
-    }
-
-    /// The earlier answers, for a new node on this computer.
-    fn progress(&self, earlier: Option<Progress>) -> Result<Progress, Failure> {
-        let old = earlier.as_ref().map(|it| it.address.clone());
-        let usable = old.as_ref().map(|it| {
-            if self.local.is_some() {
-                it.clone()
-            } else {
-                it.inherited()
+        let ledger = &chosen.source.ledger;
+        let registry = &ledger.state().registry;
+        let is_active = |key: &PublicKey| {
+            registry
+                .keys()
+                .get(key)
+                .is_some_and(|it| it.revoked.is_none())
+        };
+        let mut keys = Vec::new();
+        chosen.source.keys = match &self.args.forgot_passphrase {
+            Some(file) => vec![secret::read_key(
+                self.settings,
+                &recovery_key::file_at(file),
+            )?],
+            None => {
+                for name in [REGISTRAR_KEY, TREASURER_KEY] {
+                    keys.push(self.find_key(name, &is_active)?);
+                }
+                Vec::from_iter(keys.iter().map(|found| found.key.clone()))
             }
-        });
-        let address = Address::ask(self.args, usable.as_ref(), self.settings)?;
-        let mut progress = earlier.unwrap_or_else(|| {
-            let name = &self.source.ledger.genesis().body().name;
-            let park = ParkAnswers::assumed(self.args, name, self.settings);
-            Progress::new(park, address.clone())
-        });
-
-        if let Some(folder) = &self.folder {
-            progress.backup = Some(folder.path.clone());
-        }
-        let nodes = self.source.ledger.members().records().map(|it| it.id);
-        let marked = self.marked_folder(&progress).and_then(|it| it.position());
-        let last = nodes
-            .chain(marked.map(|it| it.node))
-            .fold(progress.node, Ord::max);
-
-        progress.node = NodeId(last.0 + 1);
-        progress.needs_invitations |= old.is_none_or(|it| it.url() != address.url());
-        progress.address = address;
-        progress.installed = None;
-        progress.is_service &= self.local.is_some();
-        progress.has_defaults = true;
-        progress.restored_until_ms = Some(self.source.ledger.state().clock().time);
-        Ok(progress)
-    }
-
-    /// Makes a node, signs the plan that names it, and has `wattled` build its data.
-    fn build_node(&self, progress: &Progress, staging: &Path) -> Result<(), Failure> {
-        let mut settings = self.settings.in_directory(staging);
-        settings.passphrase_file = None;
-        folder::remove(staging)?;
-        let node = || progress.address.node(progress.node);
-        let record = directory::record(&node(), &settings)?;
-
-        let plan = self.source.plan(vec![record.node.record()])?;
-        let authorized = self.source.ledger.state().registry.authorize(&plan);
+        };
+        let authorized = registry.authorize(&chosen.source.signed(Vec::new()));
         authorized.map_err(|rejection| {
             rejected(rejection).with_next(tr!(
                 "use the keys that were active at the time of the backup, or add \
@@ -284,100 +289,54 @@ impl Restore<'_> {
             ))
         })?;
 
-        let name = self.office.join(display_name::FILE);
-        if !name.exists() {
-            folder::write_new(&name, format!("{}\n", progress.park.name).as_bytes(), false)?;
-        }
-        let mut files = files::read_files(self.office, &["network.key", GENESIS_FILE])?;
-        files.insert("registration".to_owned(), hex::encode(&plan.to_file()));
-        directory::install(&files, node(), &settings)?;
-        self.keep_settings(&staging.join(CONFIG_FILE))?;
+        let nodes = ledger.members().records().map(|record| record.id);
+        let mut progress = self.progress(chosen.genesis(), nodes)?;
+        progress.restored_until_ms = Some(ledger.state().clock().time);
+        self.fetch_files(&chosen, chosen.name == copies::LOCAL, &keys)?;
+        chosen.source.prepare(self.office)?;
 
-        if let Some(local) = self.local {
-            local::copy_records(&local.node, staging)
-                .map_err(|error| Failure::file("write", staging, &error))?;
-        }
-        service::restore_from(&self.source.backup, staging)
-    }
-
-    /// Adds what the operator had added to the old node's configuration.
-    fn keep_settings(&self, config: &Path) -> Result<(), Failure> {
-        let places = [
-            self.local.map(|it| &it.node),
-            self.folder.as_ref().map(|it| &it.files),
-        ];
-        let read = |path: &Path| folder::read_text(path).ok()?.parse::<toml::Table>().ok();
-        let old = places
-            .into_iter()
-            .flatten()
-            .find_map(|it| read(&it.join(CONFIG_FILE)));
-        let mut old = old.unwrap_or_default();
-
-        let lost = Vec::from_iter(LOST_SETTINGS.into_iter().filter(|it| old.contains_key(*it)));
-        if !lost.is_empty() {
-            warn(&tr!(
-                "add these settings to the new node.toml again: {}",
-                lost.join(", ")
-            ));
-        }
-
-        old.retain(|key, _| KEPT_SETTINGS.contains(&key));
-        let Some(mut new) = read(config).filter(|_| !old.is_empty()) else {
-            return Ok(());
-        };
-        new.extend(old);
-        folder::replace(config, new.to_string().as_bytes())
-    }
-
-    fn marked_folder(&self, progress: &Progress) -> Option<Folder> {
-        let folder = Folder::of(progress.backup.as_ref()?, self.source.ledger.genesis());
-        Some(folder).filter(Folder::is_present)
-    }
-
-    /// Tells the old computer, if it still sees the folder, that the park has a new node.
-    fn mark(&self, progress: &Progress) -> Result<(), Failure> {
-        let position = Position {
-            node: progress.node,
-            entries: 0,
-        };
-        position.write(self.office)?;
-
-        let marked = self
-            .marked_folder(progress)
-            .map(|it| position.write(&it.files));
-        if let Some(Err(_)) = marked {
-            warn(&tr!(
-                "the backup directory is read-only, so the old computer cannot learn of this \
-                 restore"
-            ));
-        }
-        Ok(())
-    }
-
-    /// Keeps an old node's data, which may have entries that the backup lacks.
-    fn retire_node(&self) -> Result<(), Failure> {
-        let old = self.office.join(NODE_FOLDER);
-        if !old.exists() {
-            return Ok(());
-        }
-
-        let mut names = (1..).map(|number| self.office.join(format!("retired-node-{number}")));
-        let kept: PathBuf = names
-            .find(|it| !it.exists())
-            .expect("a directory has a free name");
-        folder::rename(&old, &kept)?;
-        inform!(
-            "{}",
-            tr!("The old node's data is now in {}.", kept.display())
-        );
-        Ok(())
+        self.build_node(&progress, Vec::new(), |record| {
+            Ok(chosen.source.plan(vec![record])?.to_file())
+        })?;
+        service::restore_from(&chosen.source.backup, &self.office.join(STAGING))?;
+        self.put_in_place(&progress, chosen.genesis())
     }
 }
 
+/// The other voters may be running out of this computer's reach.
+fn other_voters(survey: &Survey, chosen: &LedgerCopy) -> Failure {
+    let peer = survey.answering.first();
+    let peer = peer.and_then(|member| member.url.strip_prefix("https://")?.parse().ok());
+    let own = peer.and_then(roster::source_toward);
+    let listen = own.map_or("ADDRESS".to_owned(), |ip| ip.to_string());
+
+    let what = tr!(
+        "the park has no leader, and setup starts no second ledger beside these voters: {}",
+        members::list(&survey.other_voters)
+    );
+    let next = tr!(
+        "start those machines, and repeat this command. If half of the voters are lost, first \
+         follow docs/guides/operator/backup-and-recovery.md with: wattle recovery plan --from {0} \
+         --machines {1} --listen {2}",
+        shown::path(&chosen.source.backup),
+        survey.answering.len().max(1),
+        roster::host_and_port(&listen, OFFICE_PORT)
+    );
+    Failure::new(Exit::Failure, what, next)
+}
+
 impl Setup<'_> {
+    /// Whether an interrupted `--restore` has built its node, so that only the start remains.
+    fn has_unfinished_restore(&self) -> bool {
+        let progress = &self.progress;
+        let is_built =
+            self.office.join(NODE_FOLDER).exists() || self.node.join(CONFIG_FILE).exists();
+        is_built && (progress.restored_until_ms.is_some() || progress.installed.is_none())
+    }
+
     /// Resends what the office signed after the backup, and lifts the hold of a restore. If an
     /// event or a bill would be lost, that is left to the user.
-    pub(super) fn finish_restore(&mut self) -> Result<Option<RestoreSummary>, Failure> {
+    pub(super) fn finish_restore(&self) -> Result<Option<RestoreSummary>, Failure> {
         let Some(until_ms) = self.progress.restored_until_ms else {
             return Ok(None);
         };
@@ -389,8 +348,6 @@ impl Setup<'_> {
             let next = tr!("to see the details, run: wattle recovery finish");
             office::report(finish.map(drop).map_err(|it| it.with_next(next)));
         }
-        self.progress.restored_until_ms = None;
-        self.save()?;
 
         let recovery = status()?.recovery;
         Ok(recovery.and_then(|it| {

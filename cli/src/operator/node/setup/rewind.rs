@@ -10,6 +10,8 @@ use std::time::UNIX_EPOCH;
 
 use serde::{Deserialize, Serialize};
 use tr::tr;
+use wattle_client::export::Backup;
+use wattle_client::export::tail::Tail;
 use wattle_client::{retrying, system};
 use wattle_verify::recovery::Lineage;
 use wattle_words::shown;
@@ -17,10 +19,11 @@ use wattle_words::shown;
 use super::args::SetupArgs;
 use super::backup::Folder;
 use super::{Setup, lock, process, restore};
+use crate::shared::client::park::{NODE_KEY, Park};
 use crate::shared::exports::verified;
 use crate::shared::files::folder;
 use crate::shared::terminal::failure::{Exit, Failure};
-use crate::shared::terminal::question;
+use crate::shared::terminal::{messages, question};
 
 /// A file in the node's directory that describes itself, in a way that no copy of it does.
 const STAMP_FILE: &str = "original";
@@ -108,17 +111,46 @@ impl Setup<'_> {
             .map_or(Ok(()), Err)
     }
 
+    pub(super) fn is_moved(&self, folder: &Folder) -> bool {
+        let marked = folder.position();
+        marked.is_some_and(|marked| marked.node > self.progress.node)
+    }
+
+    /// Saves the running node's unsealed entries beside its history, where a restore on this
+    /// computer finds them. The backup may be unplugged, or belong to a rehearsal by now.
+    pub(super) fn save_unsealed(&self) {
+        let save = || {
+            let first = Backup::read(&self.node.join(HISTORY))?.entries;
+            let settings = self.node_settings();
+            let park = Park::open(&settings).ok()?;
+            let client = park.private_client(park.first_key(&[NODE_KEY]).ok()?);
+
+            let mut leaves = Vec::new();
+            let mut next = first;
+            while next < park.status.tree_size {
+                let page = client.leaves(next, park.status.tree_size - next).ok();
+                leaves.extend(page.filter(|page| !page.is_empty())?);
+                next = first + leaves.len() as u64;
+            }
+            Tail::replace(&self.node, first, leaves).ok()
+        };
+        if !self.progress.is_service && process::is_running(&self.node) {
+            messages::suppressed(save);
+        }
+    }
+
     fn mark_in(&self, folder: &Folder) -> Option<Failure> {
-        folder
-            .position()
-            .filter(|it| it.node > self.progress.node)?;
+        if !self.is_moved(folder) {
+            return None;
+        }
         let path = shown::path(&folder.path);
         let what = tr!(
             "this park was restored from {}, and now runs on another computer",
             path
         );
         let next = tr!(
-            "use that computer, or if it is gone too, run: wattle setup --restore {}",
+            "use that computer. If it is gone, or only tried the backup, run: wattle setup \
+             --restore {}",
             path
         );
         Some(Failure::new(Exit::Failure, what, next))
