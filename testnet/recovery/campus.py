@@ -116,18 +116,25 @@ class Campus(Park):
     def exit_code(self, terminal: str) -> int:
         return self.running[terminal].wait(self.timeout_s)
 
-    def join(self, machine: int) -> None:
-        """Adds a machine as a voter, to a park whose office has node 1."""
-        register = f"wattle --data-dir desk node register --listen {self.office}:8079"
-        self.open_terminal("office", register)
-        token = self.shown("office", r"node join (\S+)\n")[0]
-        # The passphrase is the office's, and no node's.
-        line = f"env -u WATTLE_PASSPHRASE_FILE wattle --data-dir {DATA} node join {token}"
-        self.open_terminal("join", f"{self.inside(machine)} {line}")
-        self.type_in("office", self.shown("join", r"fingerprint: (\S+)\n")[0])
-        assert [self.exit_code(it) for it in ("office", "join")] == [0, 0], self.log("join")
-        self.run(f"node promote {machine}")
-        until("the promotion", lambda: machine in self.status(1)["voters"])
+    def join(self, machine: int, votes: bool = True) -> None:
+        """Adds a machine to a park whose office has node 1."""
+        self.admit(f"node register --listen {self.office}:8079", [machine])
+        if votes:
+            self.run(f"node promote {machine}")
+            until("the promotion", lambda: machine in self.status(1)["voters"])
+
+    def admit(self, command: str, machines: list[int]) -> None:
+        """Runs a command that prints tokens at the office, and joins each machine with one."""
+        self.open_terminal("office", f"wattle --data-dir desk {command}")
+        tokens = self.shown("office", r"node join (\S+)\n", len(machines))
+        for machine, token in zip(machines, tokens, strict=True):
+            # The passphrase is the office's, and no node's.
+            line = f"env -u WATTLE_PASSPHRASE_FILE wattle --data-dir {DATA} node join {token} --yes"
+            self.open_terminal(f"join{machine}", f"{self.inside(machine)} {line}")
+            self.type_in("office", self.shown(f"join{machine}", r"fingerprint: (\S+)\n")[0])
+
+        for name in ("office", *(f"join{machine}" for machine in machines)):
+            assert self.exit_code(name) == 0, self.log(name)
 
 
 class Browser:

@@ -19,7 +19,8 @@ def serve_inverter(generated_wh: Callable[[], int], watts: int, host: str) -> st
     """The same for an inverter with the common model and the three-phase model, 103."""
 
     def registers() -> bytes:
-        common = struct.pack(">HH32s32s16s16s32sHH", 1, 66, b"Wattle", b"Roof", b"", b"1", b"7", 1, 0)
+        identity = (b"Wattle", b"Roof", b"", b"1", b"7")
+        common = struct.pack(">HH32s32s16s16s32sHH", 1, 66, *identity, 1, 0)
         inverter = bytearray(b"\xff" * 100)
         struct.pack_into(">hh", inverter, 24, watts // 10, 1)
         struct.pack_into(">Ih", inverter, 44, generated_wh(), 0)
