@@ -144,7 +144,13 @@ impl Setup<'_> {
             "{} has the backup of a park. Continue that park instead of starting a new one?",
             shown::path(&path)
         );
-        match question::ask_yes_no(self.given, &prompt) {
+        // A slip must not start a second park, so this question has no default.
+        let parse = |typed: &str| match typed {
+            "y" | "Y" | "yes" | "是" => Ok(true),
+            "n" | "N" | "no" | "否" => Ok(false),
+            _ => Err(tr!("Type y or n.")),
+        };
+        match question::until_valid(self.given, &format!("{prompt} [y/n]"), parse) {
             Some(true) => {
                 restore::run(&path, args, None, self.given)?;
                 self.progress = Progress::read(&self.office)?.expect("a restore saves its answers");

@@ -38,6 +38,8 @@ pub(crate) struct Source {
     pub(crate) backup: PathBuf,
     pub(crate) ledger: Ledger,
     sealed: u64,
+    /// Whether only the part before some damage is left, so that any number of entries may be lost.
+    pub(crate) is_cut_short: bool,
     pub(crate) keys: Vec<SigningKey>,
 }
 
@@ -88,9 +90,10 @@ impl Source {
             // An older backup has no generations, but may lack only its unsealed entries.
             let salvaged = generations::salvage(from, from, scratch);
             let source = salvaged.and_then(|()| Source::as_it_is(scratch, None, None));
-            source
-                .inspect(|it| it.warn_of_mending(from))
-                .or(Err(failure))
+            Ok(Source {
+                is_cut_short: true,
+                ..source.or(Err(failure))?
+            })
         })
     }
 
@@ -131,6 +134,7 @@ impl Source {
         Ok(Source {
             backup: from.to_owned(),
             sealed: ledger.size(),
+            is_cut_short: false,
             ledger: full::with_unsealed(from, ledger)?,
             keys: Vec::new(),
         })

@@ -233,10 +233,17 @@ impl Copies {
         Err(Failure::usage(what, next))
     }
 
-    /// Warns of the damaged copies of the chosen park, and describes those that may be longer.
+    /// Warns of the damaged copies of the chosen park, and describes those that may have had more.
     pub(super) fn doubts(&self, chosen: &LedgerCopy) -> Vec<String> {
         let origin = chosen.genesis().origin();
         let mut doubts = Vec::new();
+        if chosen.source.is_cut_short {
+            doubts.push(tr!(
+                "{0} is damaged or incomplete, and can be read only up to {1}",
+                printable(&chosen.name),
+                chosen.source.end_text()
+            ));
+        }
         for damaged in &self.damaged {
             let name = printable(&damaged.name);
             let text = tr!("{0} cannot be used: {1}", name, cause(&damaged.failure));

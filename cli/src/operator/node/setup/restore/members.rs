@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use tr::tr;
 use wattle_client::api::{Role, Status};
 use wattle_client::roster::Roster;
+use wattle_formats::nodes::NodeStanding;
 use wattle_formats::registration::NodeId;
 use wattle_state::ledger::Ledger;
 use wattle_words::moment::minute_text;
@@ -119,9 +120,15 @@ impl Survey {
             ));
         }
 
+        // A registered node may have started since the copy was made.
+        let members = ledger.members();
+        let mut voters = members.membership().voters;
+        let mut learners = Vec::from_iter(members.records().map(|record| record.id));
+        learners.retain(|node| {
+            !voters.contains(node) && members.wanted(*node) != Some(NodeStanding::Removed)
+        });
+
         // A machine that was removed, or left behind by a restore, may still be running.
-        let listed = ledger.members().membership();
-        let (mut voters, mut learners) = (listed.voters, listed.learners);
         answering.retain(|member| {
             let node = member.status.node;
             voters.contains(&node) || learners.contains(&node) || !is_recorded(node, ledger)
