@@ -65,7 +65,7 @@ test("a tenant joins, trades and opens a bill on a phone, and the office revokes
   await stranger.tap("form[data-join] button");
   await step(stranger, "used");
 
-  const id = link.split("/").pop();
+  const id = new URL(link).pathname.split("/").pop();
   await office.goto(`${url}/office/invitations?id=${id}&code=${code}`);
   assert.equal(await office.isVisible("form[data-sign]"), false, "a link cannot confirm");
   await office.goto(`${url}/office/invitations`);

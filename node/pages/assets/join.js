@@ -85,6 +85,8 @@
   const finish = async (form, key) => {
     try {
       await awaitConfirmation(key);
+      // The park's ID after the link is only for `wattle login`.
+      history.replaceState(null, "", location.pathname + location.search);
       await signIn(form, form.dataset.then);
     } catch (error) {
       if (!isUnavailable(error)) {
