@@ -4,6 +4,7 @@ import os
 import pty
 import re
 import select
+import signal
 import time
 from pathlib import Path
 
@@ -15,6 +16,8 @@ class Terminal:
         self.screen, self.seen = b"", 0
         self.process, self.keyboard = pty.fork()
         if not self.process:
+            # A shell makes its background jobs ignore Ctrl-C.
+            signal.signal(signal.SIGINT, signal.SIG_DFL)
             os.chdir(directory)
             os.execvpe(arguments[0], arguments, environment)
 
@@ -71,4 +74,9 @@ class Terminal:
 
     def interrupt(self) -> None:
         os.write(self.keyboard, b"\x03")
-        os.waitpid(self.process, 0)
+
+        def has_ended() -> bool:
+            self.read()
+            return bool(os.waitpid(self.process, os.WNOHANG)[0])
+
+        until("the interrupted command's end", has_ended)
