@@ -1,7 +1,7 @@
 // `wattle setup` in a terminal, from an empty home directory.
 
 import { spawn } from "node:child_process";
-import { mkdtempSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,9 +22,14 @@ export const url = `http://127.0.0.1:${ports[0]}`;
 export const home = mkdtempSync(join(tmpdir(), "wattle-setup-"));
 process.env.REFERENCE_URL = url;
 
+// Setup questions a recovery key on the backup's disk.
+const isOtherDisk = (path) => existsSync(path) && statSync(path).dev !== statSync(home).dev;
+const stick = mkdtempSync(join(["/dev/shm", "/var/tmp"].find(isOtherDisk) ?? home, "stick-"));
+
 const started = [];
 after(() => {
   for (const it of started) it.stop();
+  rmSync(stick, { recursive: true });
 });
 
 export class Setup {
@@ -73,7 +78,7 @@ export class Setup {
     await this.answer(/Keep a backup/, backup);
     await this.answer(/New passphrase/, "a long sentence");
     await this.answer(/Confirm passphrase/, "a long sentence");
-    await this.answer(/recovery key/, home);
+    await this.answer(/recovery key/, stick);
     return (await this.shown(/http\S+(?=\s)/))[0];
   }
 
