@@ -88,6 +88,11 @@ class Desktop(Campus):
     def is_running(self, who: str = "desk") -> bool:
         return subprocess.call(["flock", "-sn", self.home / who / "node/wal.lock", "true"]) != 0
 
+    def await_keeper(self) -> None:
+        """Waits until the process that keeps the backup has ended."""
+        is_free = ["flock", "-sn", str(self.desk / "backup.lock"), "true"]
+        until("the keeper's end", lambda: subprocess.call(is_free) == 0)
+
     def await_backup(self) -> None:
         size = self.status(1)["tree_size"]
         position = next(self.home.glob("usb/wattle/office-*")) / "backup-position.json"
