@@ -39,8 +39,10 @@ fn efficiency_report_shows_a_solar_loss_and_counts_only_measured_days() {
     }
     let end = first.plus(DAYS * 96 + 1);
     park.advance_to(end.start());
-    wait_for("the clock", || {
-        (node.status().next_open() > end).then_some(())
+    wait_for("the clock and the settlement", || {
+        let status = node.status();
+        let is_settled = status.next_settlement.settlement_due() > status.park_time_ms;
+        (status.next_open() > end && is_settled).then_some(())
     });
     // All readings are late. Plant 1 loses 20% from day 16, and load meter 2 has a gap on day 2.
     for id in [1, 2, 4, 5, 6] {
