@@ -8,9 +8,7 @@ use wattle_formats::books::{
 use wattle_market::interval::IntervalRange;
 use wattle_market::units::WattHours;
 
-use super::super::curves::{
-    Clerk, MainMeter, Owner, Plant, Terms, Truth, calendar, interval, start_of,
-};
+use super::super::curves::{Clerk, MainMeter, Owner, Plant, Terms, Truth, calendar, interval};
 use super::Random;
 
 fn green_and_used(truth: &Truth, period: Range<usize>) -> (f64, f64) {
@@ -23,9 +21,9 @@ fn green_and_used(truth: &Truth, period: Range<usize>) -> (f64, f64) {
 
 /// The days behind a plant's figures. Those of a reading in the first round start with its opening
 /// register. A plant that this round missed is estimated for the calendar month.
-fn true_period(truth: &Truth, period: IntervalRange, plant: &Plant) -> Range<usize> {
+fn true_period(truth: &Truth, month: usize, period: IntervalRange, plant: &Plant) -> Range<usize> {
     let time = |at: u64| (at - interval(0).0) as usize;
-    let is_first = time(period.first.0) <= start_of(truth.months.start);
+    let is_first = month == truth.months.start;
     let start = if is_first && truth.plant_reading(plant, 1).is_some() {
         truth.rounds[0]
     } else {
@@ -58,7 +56,7 @@ pub(super) fn errors(
             _ => Owner::Investor,
         };
         let plant = truth.plants.iter().find(|it| it.owner == owner).unwrap();
-        days = true_period(truth, own.period, plant);
+        days = true_period(truth, month, own.period, plant);
         let generated: f64 = days.clone().map(|at| truth.generation(plant, at)).sum();
         let surplus: f64 = days.clone().map(|at| truth.surplus(plant, at)).sum();
 
