@@ -1,4 +1,4 @@
-//! Invitations. Whoever manages them needs credentials, and whoever accepts one needs none.
+//! Invitations. Managing them needs credentials, but accepting one does not.
 
 use std::time::Duration;
 

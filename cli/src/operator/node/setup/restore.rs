@@ -43,7 +43,7 @@ use members::{Known, Survey};
 
 /// Holds the new node until it is complete.
 const STAGING: &str = "restoring";
-/// Holds what an attempt has downloaded or mended. The next attempt starts without it.
+/// Holds what an attempt has downloaded or repaired. The next attempt starts without it.
 const SCRATCH: &str = "restoring-copies";
 const NETWORK_KEY: &str = "network.key";
 
@@ -206,7 +206,7 @@ impl Restore<'_> {
             let is_active = |key: &PublicKey| client.key(key).is_ok_and(|it| it.revoked.is_none());
             let registrar = self.find_key(REGISTRAR_KEY, &is_active)?;
             member.download(&registrar.file, &place, &settings)?;
-            Source::read(&place, &place.with_extension("mended"))
+            Source::read(&place, &place.with_extension("repaired"))
         };
         let cause = match self.args.forgot_passphrase.is_none().then(download) {
             Some(Ok(source)) => {

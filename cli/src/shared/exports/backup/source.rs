@@ -31,7 +31,7 @@ use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 
 /// Holds the last complete round of a backup whose files are of different rounds.
-const MENDED: &str = "mended-backup";
+const REPAIRED: &str = "repaired-backup";
 
 /// A verified backup, and the keys that approve its restore.
 pub(crate) struct Source {
@@ -59,8 +59,8 @@ impl Source {
         let from = destination::select(given, data)?;
         verified::open(&from, policy)?;
         let policy = policy.map(|it| verified::read_policy(it)).transpose()?;
-        let scratch = data.join(MENDED);
-        let read = Source::read_or_mend(&from, &scratch, genesis.as_ref(), policy.as_ref());
+        let scratch = data.join(REPAIRED);
+        let read = Source::read_or_repair(&from, &scratch, genesis.as_ref(), policy.as_ref());
         let source = read.map_err(|failure| {
             if from == given {
                 failure
@@ -84,9 +84,9 @@ impl Source {
         Ok(Source { keys, ..source })
     }
 
-    /// Verifies a backup of any park. If it needs mending, the result is in `scratch`.
+    /// Verifies a backup of any park. If it needs repair, the result is in `scratch`.
     pub(crate) fn read(from: &Path, scratch: &Path) -> Result<Source, Failure> {
-        Source::read_or_mend(from, scratch, None, None).or_else(|failure| {
+        Source::read_or_repair(from, scratch, None, None).or_else(|failure| {
             // An older backup has no generations, but may lack only its unsealed entries.
             let salvaged = generations::salvage(from, from, scratch);
             let source = salvaged.and_then(|()| Source::as_it_is(scratch, None, None));
@@ -104,7 +104,7 @@ impl Source {
     }
 
     /// Takes the longest of the backup itself and its generations that passes verification.
-    fn read_or_mend(
+    fn read_or_repair(
         from: &Path,
         scratch: &Path,
         genesis: Option<&Genesis>,
@@ -116,10 +116,10 @@ impl Source {
         for generation in Generation::all(from) {
             if generation.entries() > size
                 && generation.unpack(scratch).is_ok()
-                && let Ok(mended) = Source::as_it_is(scratch, genesis, policy)
+                && let Ok(repaired) = Source::as_it_is(scratch, genesis, policy)
             {
-                mended.warn_of_mending(from);
-                return Ok(mended);
+                repaired.warn_of_repair(from);
+                return Ok(repaired);
             }
         }
         whole
@@ -140,7 +140,7 @@ impl Source {
         })
     }
 
-    fn warn_of_mending(&self, from: &Path) {
+    fn warn_of_repair(&self, from: &Path) {
         warn(&tr!(
             "{0} is incomplete, as a directory is while it is synchronized, so its last complete \
              round is used, which ends at {1}",

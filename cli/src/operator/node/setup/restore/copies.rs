@@ -26,7 +26,7 @@ const GIVEN: &str = "backup";
 pub(super) struct LedgerCopy {
     /// What `--copy` calls it.
     pub(super) name: String,
-    /// Where it was found. Its source may be a mended copy elsewhere.
+    /// Where it was found. Its source may be a repaired copy elsewhere.
     pub(super) place: PathBuf,
     pub(super) source: Source,
 }
@@ -69,7 +69,7 @@ impl LedgerCopy {
 }
 
 impl Copies {
-    /// Verifies the copies in a folder, and that of this computer's node. Mended ones go to
+    /// Verifies the copies in a folder, and that of this computer's node. Repaired ones go to
     /// `scratch`.
     pub(super) fn find(
         from: &Path,
