@@ -1,6 +1,7 @@
 //! Rows of cells, whatever they come from.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use tr::tr;
 
@@ -61,6 +62,9 @@ pub(crate) type Visitor<'v> = dyn FnMut(u64, &[Cell<'_>]) -> ContinueResult + 'v
 pub(crate) trait Rows {
     /// Visits every row that is not empty.
     fn each(&mut self, visit: &mut Visitor<'_>) -> Result<(), FileError>;
+
+    /// The numbers of the rows that the workbook hides.
+    fn hidden(&self) -> Option<BTreeSet<u64>>;
 }
 
 /// The trimmed text of a cell, or nothing if the row ends before it.
@@ -88,6 +92,14 @@ impl<'a> Table<'a> {
         match self {
             Table::Lines { text, separator } => each_line(text, *separator, visit),
             Table::Sheet(sheet) => sheet.each(visit),
+        }
+    }
+
+    /// The numbers of the rows that a workbook hides.
+    pub(crate) fn hidden(&self) -> BTreeSet<u64> {
+        match self {
+            Table::Lines { .. } => BTreeSet::new(),
+            Table::Sheet(sheet) => sheet.hidden().unwrap_or_default(),
         }
     }
 

@@ -1,9 +1,11 @@
 //! Sheets of XLSX and XLS workbooks.
 
+use std::collections::BTreeSet;
 use std::io::{self, Cursor, Read};
 
 use calamine::{
-    CellErrorType, DataRef, Dimensions, ExcelDateTime, Reader, SheetType, SheetVisible, Xls, Xlsx,
+    CellErrorType, DataRef, Dimensions, ExcelDateTime, Reader, Sheet, SheetType, SheetVisible, Xls,
+    Xlsx,
 };
 use zip::ZipArchive;
 
@@ -12,6 +14,7 @@ use crate::limits::{UNPACKED_BYTES_FREE, UNPACKED_BYTES_MAX, UNPACKED_TIMES_MAX}
 use crate::options::ReadOptions;
 use crate::table::{Cell, Rows, UNCALCULATED, Visitor};
 
+mod hidden;
 mod legacy;
 mod rows;
 
@@ -19,6 +22,7 @@ use rows::Assembler;
 
 /// A workbook with one sheet selected.
 pub(crate) struct Workbook<'a> {
+    bytes: &'a [u8],
     format: Format<'a>,
     sheet: String,
     merges: Vec<Dimensions>,
@@ -50,6 +54,7 @@ impl<'a> Workbook<'a> {
         Ok(Some(Self {
             awaits_calculation: matches!(format, Format::Xlsx(_))
                 && awaits_calculation(bytes) == Some(true),
+            bytes,
             format,
             sheet: String::new(),
             merges: Vec::new(),
@@ -145,6 +150,14 @@ impl Rows for Workbook<'_> {
             }
         }
         rows.flush().map(drop)
+    }
+
+    fn hidden(&self) -> Option<BTreeSet<u64>> {
+        let index = |all: &[Sheet]| all.iter().position(|sheet| sheet.name == self.sheet);
+        match &self.format {
+            Format::Xlsx(book) => hidden::rows(self.bytes, index(book.sheets_metadata())?),
+            Format::Xls(book) => legacy::hidden_rows(self.bytes, index(book.sheets_metadata())?),
+        }
     }
 }
 

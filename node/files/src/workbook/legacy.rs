@@ -1,5 +1,6 @@
 //! Excel 97-2003 workbooks (XLS).
 
+use std::collections::BTreeSet;
 use std::io::{Cursor, Read};
 
 use calamine::{Data, DataRef, Reader, Xls, XlsError, XlsOptions};
@@ -14,10 +15,31 @@ use crate::table::{Cell, UNCALCULATED};
 const SHARED_STRINGS: usize = 0xFC;
 const CONTINUE: usize = 0x3C;
 const SHARED_STRING_CELL: usize = 0xFD;
+const SHEET: usize = 0x85;
+const ROW: usize = 0x208;
+const END_OF_SHEET: usize = 0x0A;
+/// The byte of a row's record that has its flags, and the flag that hides it.
+const ROW_FLAGS: usize = 12;
+const HIDDEN: u8 = 0x20;
 
 /// calamine decodes every sheet at once and copies a shared string for each cell that uses it, so
 /// the decoded size is checked beforehand.
 pub(super) fn open(bytes: &[u8]) -> Result<Xls<Cursor<&[u8]>>, FileError> {
+    let stream = stream(bytes)?;
+    if stream.len() > LIST_BYTES_MAX || text_bytes(&stream) > DECODED_BYTES_MAX {
+        return Err(Reason::DecodesTooLarge.into());
+    }
+    drop(stream);
+    let mut options = XlsOptions::default();
+    options.max_cells = XLS_CELLS_MAX;
+    Xls::new_with_options(Cursor::new(bytes), options).map_err(|error| match error {
+        XlsError::CellLimitExceeded { .. } => Reason::DecodesTooLarge.into(),
+        error => broken(error),
+    })
+}
+
+/// The workbook's records, up to one byte beyond their limit.
+fn stream(bytes: &[u8]) -> Result<Vec<u8>, FileError> {
     let mut file = cfb::CompoundFile::open(Cursor::new(bytes)).map_err(broken)?;
     if file.is_stream("EncryptedPackage") {
         return Err(broken(tr!("it is password-protected")));
@@ -28,16 +50,30 @@ pub(super) fn open(bytes: &[u8]) -> Result<Xls<Cursor<&[u8]>>, FileError> {
     let mut stream = stream.map_err(broken)?.take(LIST_BYTES_MAX as u64 + 1);
     let mut records = Vec::new();
     stream.read_to_end(&mut records).map_err(broken)?;
-    if records.len() > LIST_BYTES_MAX || text_bytes(&records) > DECODED_BYTES_MAX {
-        return Err(Reason::DecodesTooLarge.into());
-    }
-    drop(records);
-    let mut options = XlsOptions::default();
-    options.max_cells = XLS_CELLS_MAX;
-    Xls::new_with_options(Cursor::new(bytes), options).map_err(|error| match error {
-        XlsError::CellLimitExceeded { .. } => Reason::DecodesTooLarge.into(),
-        error => broken(error),
+    Ok(records)
+}
+
+/// The type and the data of each record.
+fn records(mut stream: &[u8]) -> impl Iterator<Item = (usize, &[u8])> {
+    std::iter::from_fn(move || {
+        let kind = number(&mut stream, 2)?;
+        let length = number(&mut stream, 2)?;
+        Some((kind, stream.split_off(..length)?))
     })
+}
+
+/// The numbers of the hidden rows in the sheet at `index`.
+pub(super) fn hidden_rows(bytes: &[u8], index: usize) -> Option<BTreeSet<u64>> {
+    let stream = stream(bytes).ok()?;
+    let mut sheets = records(&stream).filter(|(kind, _)| *kind == SHEET);
+    let start = number(&mut sheets.nth(index)?.1, 4)?;
+
+    let own = records(stream.get(start..)?).take_while(|(kind, _)| *kind != END_OF_SHEET);
+    let hidden = own.filter_map(|(kind, mut data)| {
+        let is_hidden = kind == ROW && data.get(ROW_FLAGS)? & HIDDEN != 0;
+        is_hidden.then_some(number(&mut data, 2)? as u64 + 1)
+    });
+    Some(hidden.collect())
 }
 
 pub(super) fn read_sheet_rows(
@@ -85,13 +121,8 @@ fn number(bytes: &mut &[u8], width: usize) -> Option<usize> {
 }
 
 /// An upper bound on the UTF-8 size of all cells that refer to shared strings.
-fn text_bytes(mut stream: &[u8]) -> usize {
-    let records = std::iter::from_fn(|| {
-        let kind = number(&mut stream, 2)?;
-        let length = number(&mut stream, 2)?;
-        Some((kind, stream.split_off(..length)?))
-    });
-    let mut records = records.peekable();
+fn text_bytes(stream: &[u8]) -> usize {
+    let mut records = records(stream).peekable();
     let mut lengths = Vec::new();
     let mut sum = 0_usize;
     while let Some((kind, data)) = records.next() {
