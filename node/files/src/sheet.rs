@@ -9,26 +9,26 @@ mod dates;
 mod header;
 mod proposals;
 mod role;
+mod rows;
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tr::tr;
-use unicode_normalization::UnicodeNormalization as _;
 
 use crate::answer::Answer;
 use crate::error::{FileError, Reason, truncate_value};
 use crate::frame::Row;
-use crate::grid::shortened;
 use crate::header_key::short_hash;
 use crate::limits::DECODED_BYTES_MAX;
 use crate::number;
-use crate::options::{DecimalSign, ReadOptions, Unit, column_option};
+use crate::options::{DecimalSign, ReadOptions, column_option};
 use crate::records::amounts::{self, Basis};
-use crate::table::{Table, UNCALCULATED};
-use crate::{list, multiplier, words};
-use header::Header;
+use crate::table::Table;
+use crate::{list, words};
+use header::{Header, MeterRow, Section};
 pub use role::{RowKind, SheetRole};
+use rows::RowReader;
 
 /// A billing sheet has no more columns than this.
 const COLUMNS_MAX: usize = 128;
@@ -51,6 +51,12 @@ pub struct BillingSheet {
     pub month: Option<String>,
     /// The file's format and sheets.
     pub how: Vec<String>,
+    /// The line of each row of totals, and its total amount in millionths of a yuan.
+    pub totals: Vec<(u64, i64)>,
+    /// The options `row:KEY=…` whose key no row has.
+    pub unused_answers: Vec<String>,
+    /// A number whose point may be a decimal point or may separate thousands.
+    unclear_number: Option<String>,
 }
 
 /// One column of a billing sheet.
@@ -65,6 +71,12 @@ pub struct SheetColumn {
     pub proposed: Option<SheetRole>,
     /// Why its cells cannot have that role.
     pub objection: Option<String>,
+    /// Whether nobody could be asked about it, so that a guess leaves its numbers unbilled.
+    pub is_guessed: bool,
+    /// Whether it has numbers that are not imported, and that may be amounts.
+    pub is_unexplained: bool,
+    /// Whether it names a building or a room.
+    is_place: bool,
 }
 
 /// One meter's row.
@@ -81,6 +93,22 @@ pub struct SheetRow {
     pub proposed: RowKind,
     /// What the options `row:KEY=…` say, in their order.
     pub answers: Vec<String>,
+    /// Its building and room, from all columns that name them.
+    pub place: String,
+    /// Whether its name is in a cell that is merged with the one above.
+    pub is_merged: bool,
+    /// Whether it has taken the name of the row above, because its own is blank or a ditto mark.
+    pub is_continued: bool,
+    /// Whether the workbook hides it.
+    pub is_hidden: bool,
+    /// Whether it is certainly no electricity meter's, like a subtotal or a row of another table.
+    pub is_unrelated: bool,
+    /// Whether its energy and amounts were calculated from a blank reading, and are left out.
+    pub is_unread: bool,
+    /// The price of each time-of-use band, if its meter has a row for each.
+    pub band_prices: Vec<(u8, String)>,
+    /// The cells that may be amounts, in millionths of a yuan, by column.
+    numbers: BTreeMap<usize, i64>,
     /// The filled cells that have a role. A number has a point and no grouping, energy has its
     /// unit, and a date is written as `2026-12-31T00:00`.
     values: Vec<(SheetRole, String)>,
@@ -99,6 +127,18 @@ impl SheetRow {
         own.map(|it| it.1.as_str())
     }
 
+    /// The amount in a column, in millionths of a yuan.
+    #[must_use]
+    pub fn amount_in(&self, column: usize) -> Option<i64> {
+        self.numbers.get(&column).copied()
+    }
+
+    /// Whether an option with this name means it. Without a meter number, a name is the key of its
+    /// first row alone.
+    fn is_called(&self, name: &str) -> bool {
+        name == self.key || name == self.name() && self.get(SheetRole::Meter).is_some()
+    }
+
     /// What the office calls it: its name, or else its room or its meter.
     #[must_use]
     pub fn name(&self) -> &str {
@@ -114,7 +154,15 @@ impl BillingSheet {
     /// Whether some column has a role.
     #[must_use]
     pub fn has(&self, role: SheetRole) -> bool {
-        self.columns.iter().any(|it| it.role == Some(role))
+        self.column(role).is_some()
+    }
+
+    /// The first column with a role.
+    #[must_use]
+    pub fn column(&self, role: SheetRole) -> Option<usize> {
+        self.columns
+            .iter()
+            .position(|column| column.role == Some(role))
     }
 
     /// What must be answered about the columns before the rows mean anything.
@@ -141,10 +189,17 @@ impl BillingSheet {
                 _ => continue,
             };
             let mut roles = SheetRole::USUAL.to_vec();
-            roles.retain(|it| !self.has(*it));
+            roles.retain(|role| !role.is_single() || !self.has(*role));
             all.push(Reason::question(text, answers(at, &roles)));
         }
 
+        all.extend(self.unclear_number.as_ref().map(|number| {
+            let text = tr!(
+                "the point in {} may be a decimal point, or separate thousands",
+                number
+            );
+            Reason::question(text, [Answer::DecimalPoint, Answer::DecimalComma])
+        }));
         if all.is_empty() {
             all.extend(self.missing_role());
         }
@@ -176,7 +231,6 @@ pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<BillingSheet, FileErr
     let mut probe =
         |table: &mut Table<'_>| Ok(Header::find(&Cells::of(table)?.rows, options).is_some());
     list::open(bytes, options)?.read(options, &mut probe, |table, how| {
-        let sign = options.decimals.or(table.usual_sign());
         let cells = Cells::of(table)?;
         let header = Header::find(&cells.rows, options).ok_or_else(|| {
             let text = tr!("no row of headings was found above a row of numbers");
@@ -193,15 +247,52 @@ pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<BillingSheet, FileErr
         let rows = header.meter_rows(&cells.rows);
         sheet.columns = columns(&cells.rows, &header, &rows, options)?;
 
+        let mut sign = options.decimals.or(table.usual_sign());
+        if options.decimals.is_none() && sign == Some(DecimalSign::Comma) {
+            (sign, sheet.unclear_number) = semicolon_sign(&sheet.columns, &rows);
+        }
+
         let reader = RowReader {
             columns: &sheet.columns,
             cells: &cells,
+            hidden: table.hidden(),
+            total_line: header.totals(&cells.rows).next().map(|row| row.line),
             sign,
             options,
         };
         sheet.rows = reader.read(&rows)?;
+        let total = sheet.column(SheetRole::Amount);
+        let totals = header.totals(&cells.rows);
+        sheet.totals =
+            Vec::from_iter(totals.filter_map(|row| Some((row.line, reader.amount(row, total?)?))));
+
+        let is_unused = |name: &str| !sheet.rows.iter().any(|row| row.is_called(name));
+        let unused = options.rows.iter().filter(|(name, _)| is_unused(name));
+        sheet.unused_answers =
+            Vec::from_iter(unused.map(|(name, answer)| format!("row:{name}={answer}")));
         Ok(sheet)
     })
+}
+
+/// Semicolons usually go with a decimal comma, unless the numbers show otherwise. If they have
+/// only points that can be either, this also returns one of them.
+fn semicolon_sign(
+    columns: &[SheetColumn],
+    rows: &[MeterRow<'_>],
+) -> (Option<DecimalSign>, Option<String>) {
+    let is_numeric = |role: SheetRole| role.unit().is_some() || role.basis().is_some();
+    let numeric = (0..columns.len()).filter(|at| columns[*at].role.is_some_and(is_numeric));
+    let cells = numeric.flat_map(|at| rows.iter().map(move |meter| meter.row.cell(at)));
+    let mut with_points = cells.clone().filter(|cell| cell.contains('.'));
+    let needs_point = |cell| number::parse(cell, Some(DecimalSign::Comma)).is_err();
+
+    if cells.clone().any(|cell| cell.contains(',')) {
+        (Some(DecimalSign::Comma), None)
+    } else if with_points.clone().any(needs_point) {
+        (Some(DecimalSign::Point), None)
+    } else {
+        (None, with_points.next().map(str::to_owned))
+    }
 }
 
 /// A short hash of a sheet's headings, by which answers about it are remembered. Digits are left
@@ -272,28 +363,43 @@ impl Cells {
 fn columns(
     all: &[Row],
     header: &Header,
-    rows: &[header::MeterRow<'_>],
+    rows: &[MeterRow<'_>],
     options: &ReadOptions,
 ) -> Result<Vec<SheetColumn>, Reason> {
-    let headers = header.headings(all);
-    let rows = Vec::from_iter(rows.iter().filter(|it| !it.is_other_table).map(|it| it.row));
-    let proposed = proposals::roles(&headers, &rows);
-    let assigned = options.assigned(&headers, |at| proposed[at].is_none())?;
+    let headings = header.headings(all);
+    let headers = Vec::from_iter(headings.iter().map(|heading| heading.whole.clone()));
+    let own = rows
+        .iter()
+        .filter(|meter| meter.section == Section::Electricity);
+    let rows = Vec::from_iter(own.map(|meter| meter.row));
+    let proposals = proposals::roles(&headings, &rows);
+    let assigned = options.assigned(&headers, |at| proposals[at].role.is_none())?;
     let titles = header.titles(all).iter().flat_map(|it| &it.cells);
     let money_unit = titles.filter_map(|it| amounts::stated_unit(it)).next();
 
     let column = |(at, header): (usize, &String)| {
-        let role = assigned[at]
-            .map(SheetRole::parse)
-            .transpose()?
-            .or(proposed[at]);
+        let is_guess = proposals[at].is_guess;
+        let proposed = proposals[at].role.filter(|_| !is_guess || !options.can_ask);
+        let role = assigned[at].map(SheetRole::parse).transpose()?.or(proposed);
         let cells = Vec::from_iter(rows.iter().map(|it| it.cell(at)));
         let objection = role.and_then(|it| objection(it, header, &cells, money_unit.as_deref()));
+
+        let by_heading = proposals::by_heading(header);
+        let may_be_amount = match by_heading {
+            Some(role) => role.basis() == Some(Basis::Whole),
+            None => proposals[at].role.is_none(),
+        };
         Ok(SheetColumn {
             header: header.clone(),
             role,
-            proposed: proposed[at],
+            proposed,
             objection,
+            is_guessed: is_guess && assigned[at].is_none(),
+            is_unexplained: role == Some(SheetRole::Ignore)
+                && may_be_amount
+                && rows.iter().any(|row| row.is_number(at)),
+            is_place: role == Some(SheetRole::Room)
+                || role == Some(SheetRole::Ignore) && by_heading == Some(SheetRole::Room),
         })
     };
     headers.iter().enumerate().map(column).collect()
@@ -330,173 +436,4 @@ fn objection(
         Basis::Power => tr!("column {} holds amounts per kW or kVA", name),
         Basis::Whole => tr!("column {} holds amounts per month", name),
     })
-}
-
-struct RowReader<'a> {
-    columns: &'a [SheetColumn],
-    cells: &'a Cells,
-    sign: Option<DecimalSign>,
-    options: &'a ReadOptions,
-}
-
-impl RowReader<'_> {
-    fn read(&self, rows: &[header::MeterRow<'_>]) -> Result<Vec<SheetRow>, FileError> {
-        let mut all: Vec<SheetRow> = Vec::new();
-        let mut counts = BTreeMap::<String, u32>::new();
-        let band_column = band_rows::column(self.columns, rows);
-        let mut first_band = None;
-
-        for meter in rows {
-            let row = meter.row;
-            let mut own = SheetRow {
-                line: row.line,
-                key: String::new(),
-                cells: Vec::from_iter((0..self.columns.len()).map(|at| shortened(row.cell(at)))),
-                proposed: RowKind::Tenant,
-                answers: Vec::new(),
-                values: self.values(row)?,
-            };
-
-            let band = band_column.and_then(|at| proposals::only_band(row.cell(at)));
-            let bands = first_band.zip(band).map(<[u8; 2]>::from);
-            if let Some((last, bands)) = all.last_mut().zip(bands)
-                && last.is_continued_by(&own, bands)
-            {
-                last.add_band(own, bands);
-                continue;
-            }
-            first_band = band;
-
-            // A tenant's further meters often follow under an empty name.
-            let is_continued =
-                own.get(SheetRole::Name).is_none() && own.get(SheetRole::Meter).is_some();
-            if let Some(name) = all
-                .last()
-                .and_then(|it| it.get(SheetRole::Name))
-                .filter(|_| is_continued)
-            {
-                own.values.push((SheetRole::Name, name.to_owned()));
-            }
-            // Somebody may pay for a reading without a name, so that row is a question.
-            let is_blank = own.name().is_empty() && own.get(SheetRole::Register).is_none();
-            own.proposed = if meter.is_other_table || is_blank {
-                RowKind::Omitted
-            } else {
-                proposals::kind(&own, row, self.columns)
-            };
-
-            let key = match own.get(SheetRole::Meter).unwrap_or(own.name()) {
-                "" => format!("line-{}", row.line),
-                key => key.to_owned(),
-            };
-            let count = counts.entry(key.clone()).or_default();
-            *count += 1;
-            own.key = if *count == 1 {
-                key
-            } else {
-                format!("{key} ({count})")
-            };
-            // Without a number, the name is the key of its first row alone.
-            let is_named = *count == 1 || own.get(SheetRole::Meter).is_some();
-            let answers = self.options.rows.iter();
-            let answers = answers.filter(|it| it.0 == own.key || is_named && it.0 == own.name());
-            own.answers = Vec::from_iter(
-                answers
-                    .flat_map(|it| it.1.split(','))
-                    .map(|it| it.trim().to_owned()),
-            );
-            all.push(own);
-        }
-        Ok(all)
-    }
-
-    fn values(&self, row: &Row) -> Result<Vec<(SheetRole, String)>, FileError> {
-        let mut values = Vec::new();
-        for (at, column) in self.columns.iter().enumerate() {
-            let cell = row.cell(at);
-            let mark = self.cells.mark(row.line, at);
-            let Some(role) = column.role.filter(|it| *it != SheetRole::Ignore) else {
-                continue;
-            };
-            // What is merged across a tenant's rows counts once.
-            if !cell.contains(char::is_alphanumeric)
-                || cell == "无"
-                || mark.is_merged && role.is_summed()
-            {
-                continue;
-            }
-            if cell == UNCALCULATED {
-                return Err(Reason::Uncalculated.at(row.line));
-            }
-
-            let value = match role {
-                SheetRole::Date => dates::of_cell(cell, self.options),
-                SheetRole::Ratio => ratio(cell),
-                _ if role.is_text() => Some(cell.to_owned()),
-                _ => self.number(cell, mark, column, role),
-            };
-            values.push((role, value.unwrap_or_else(|| cell.to_owned())));
-        }
-        Ok(values)
-    }
-
-    /// A number with a decimal point, and with the unit of its role.
-    fn number(
-        &self,
-        cell: &str,
-        mark: Mark,
-        column: &SheetColumn,
-        role: SheetRole,
-    ) -> Option<String> {
-        let text: String = cell.nfkc().collect();
-        let (digits, unit) = match number::split_unit(&text) {
-            Some((digits, unit)) => (digits, Some(unit)),
-            None => (bare(&text, role), words::split_unit(&column.header).1),
-        };
-        let sign = if mark.is_typed {
-            DecimalSign::Point
-        } else {
-            self.sign.unwrap_or(DecimalSign::Point)
-        };
-        let number = number::parse(digits, Some(sign)).or_else(|_| number::parse(digits, None));
-
-        // A workbook's formulas leave more decimals than any meter or price has.
-        let (decimals, unit) = match role.unit() {
-            Some(Unit::KilowattHours) => {
-                let unit = unit
-                    .or(self.options.energy_unit)
-                    .filter(|it| !it.is_power());
-                (unit.unwrap_or(Unit::KilowattHours).exponent() - 3, "Wh")
-            }
-            Some(_) => {
-                let unit = unit.filter(|it| it.is_power());
-                (unit.unwrap_or(Unit::Kilowatts).exponent() - 3, "W")
-            }
-            None => (6, ""),
-        };
-        let value = number.ok()?.shifted(decimals)?;
-        Some(match unit {
-            "" => wattle_words::shown::fixed(value, 6),
-            unit => format!("{value}{unit}"),
-        })
-    }
-}
-
-/// A cell without its currency, its `kVA` and the like.
-fn bare(cell: &str, role: SheetRole) -> &str {
-    let cell = cell.trim_start_matches(['¥', '￥']);
-    let end = cell.find(|it: char| it.is_alphabetic() && !"eE".contains(it));
-    let (digits, unit) = cell.split_at(end.unwrap_or(cell.len()));
-    let is_known = role.unit() != Some(Unit::KilowattHours) && amounts::is_plain(unit);
-    if is_known { digits.trim() } else { cell }
-}
-
-/// A ratio as the fraction that a tenant list takes.
-fn ratio(cell: &str) -> Option<String> {
-    let cell = cell.replace([':', '：'], "/");
-    if matches!(cell.as_str(), "直通" | "直读" | "直接" | "直接接入") {
-        return Some("1".to_owned());
-    }
-    let ratio = multiplier::parse(cell.trim_end_matches('倍'))?;
-    Some(format!("{}/{}", ratio.numerator, ratio.denominator))
 }

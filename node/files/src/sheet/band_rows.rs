@@ -3,6 +3,22 @@
 use super::header::MeterRow;
 use super::proposals::only_band;
 use super::{SheetColumn, SheetRole, SheetRow};
+use crate::words;
+
+/// Which of a meter's registers a row has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Band {
+    Total,
+    Single(u8),
+}
+
+impl Band {
+    pub(super) fn of(cell: &str) -> Option<Band> {
+        let is_total = cell == "总" || words::is_only_total(cell);
+        let single = only_band(cell).map(Band::Single);
+        single.or(is_total.then_some(Band::Total))
+    }
+}
 
 /// The column that names each row's band, if the sheet has one.
 pub(super) fn column(columns: &[SheetColumn], rows: &[MeterRow<'_>]) -> Option<usize> {
@@ -14,30 +30,82 @@ pub(super) fn column(columns: &[SheetColumn], rows: &[MeterRow<'_>]) -> Option<u
     (0..columns.len()).find(has_bands)
 }
 
-impl SheetRow {
-    /// Whether a row that follows this one has another band of the same meter.
-    pub(super) fn is_continued_by(&self, next: &SheetRow, [first, band]: [u8; 2]) -> bool {
-        let is_same =
-            |role: &SheetRole| next.get(*role).is_none_or(|it| self.get(*role) == Some(it));
-        let is_new = band != first && self.get(SheetRole::CurrentBand(band)).is_none();
-        let names = [SheetRole::Name, SheetRole::Room, SheetRole::Meter];
-        is_new && names.iter().all(is_same)
+/// Gives each meter one row.
+pub(super) fn join(rows: Vec<(Option<Band>, SheetRow)>) -> Vec<SheetRow> {
+    let mut meters: Vec<Vec<(Option<Band>, SheetRow)>> = Vec::new();
+    for (band, row) in rows {
+        let continues = |earlier: &&mut Vec<(Option<Band>, SheetRow)>| {
+            let mut bands = earlier.iter().map(|(band, _)| *band);
+            let is_new = band.is_some() && bands.all(|other| other.is_some() && other != band);
+            is_new && earlier[0].1.has_names_of(&row)
+        };
+        match meters.last_mut().filter(continues) {
+            Some(earlier) => earlier.push((band, row)),
+            None => meters.push(vec![(band, row)]),
+        }
+    }
+    meters.into_iter().filter_map(one_row).collect()
+}
+
+fn one_row(mut rows: Vec<(Option<Band>, SheetRow)>) -> Option<SheetRow> {
+    if rows.len() == 1 {
+        return rows.pop().map(|(_, row)| row);
     }
 
-    /// Adds such a row. Prices that differ by band are those of the park's tariff.
-    pub(super) fn add_band(&mut self, mut next: SheetRow, [first, band]: [u8; 2]) {
-        self.name_registers(first);
-        next.name_registers(band);
+    let mut joined = rows.first()?.1.clone();
+    joined.values.retain(|(role, _)| role.is_text());
+    joined.numbers.clear();
+    let mut total = None;
+    for (band, mut row) in rows {
+        joined.is_hidden &= row.is_hidden;
+        joined.add_cells(&row);
+        match band {
+            Some(Band::Single(band)) => {
+                let price = row
+                    .get(SheetRole::Price)
+                    .map(|price| (band, price.to_owned()));
+                joined.band_prices.extend(price);
+                row.name_registers(band);
+                joined.add_band(row);
+            }
+            _ => total = Some(row),
+        }
+    }
 
+    // Prices that differ by band are those of the park's tariff.
+    for role in [SheetRole::Price, SheetRole::FixedPrice] {
+        if joined
+            .all(role)
+            .any(|price| Some(price) != joined.get(role))
+        {
+            joined.values.retain(|(own, _)| *own != role);
+        }
+    }
+
+    // What the total's row states replaces the sum of the bands.
+    if let Some(total) = total {
+        joined.values.retain(|(role, _)| total.get(*role).is_none());
+        joined.values.extend(total.values);
+        joined.numbers.extend(total.numbers);
+    }
+    Some(joined)
+}
+
+impl SheetRow {
+    /// Whether a following row repeats this one's names, or leaves them blank.
+    fn has_names_of(&self, next: &SheetRow) -> bool {
+        let is_same =
+            |role: &SheetRole| next.get(*role).is_none_or(|it| self.get(*role) == Some(it));
+        [SheetRole::Name, SheetRole::Room, SheetRole::Meter]
+            .iter()
+            .all(is_same)
+    }
+
+    fn add_band(&mut self, next: SheetRow) {
         for (role, value) in next.values {
             let own = self.values.iter().position(|it| it.0 == role);
             match (role, own) {
-                (SheetRole::Price | SheetRole::FixedPrice, Some(at))
-                    if self.values[at].1 != value =>
-                {
-                    self.values.remove(at);
-                }
-                (SheetRole::Price | SheetRole::FixedPrice, _) => {}
+                (SheetRole::Price | SheetRole::FixedPrice, _) => self.values.push((role, value)),
                 (SheetRole::Energy, Some(at)) => {
                     self.values[at].1 = energy_sum(&self.values[at].1, &value);
                 }
@@ -46,8 +114,15 @@ impl SheetRow {
             }
         }
 
-        for (own, cell) in self.cells.iter_mut().zip(next.cells) {
-            if !cell.is_empty() && *own != cell {
+        for (column, number) in next.numbers {
+            let sum = self.numbers.entry(column).or_default();
+            *sum = sum.saturating_add(number);
+        }
+    }
+
+    fn add_cells(&mut self, next: &SheetRow) {
+        for (own, cell) in self.cells.iter_mut().zip(&next.cells) {
+            if !cell.is_empty() && own != cell {
                 *own = format!("{own} / {cell}");
             }
         }

@@ -23,8 +23,27 @@ pub(super) struct Header {
 /// A row below the headings that has numbers.
 pub(super) struct MeterRow<'a> {
     pub(super) row: &'a Row,
-    /// Whether it stands under a later title about water or gas.
-    pub(super) is_other_table: bool,
+    pub(super) section: Section,
+}
+
+/// What stands between the headings and a row.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Section {
+    Electricity,
+    /// A line that mentions water or gas, which can be a title, a remark or a tenant.
+    BelowMention,
+    /// Such a line, and then headings of its own.
+    OtherTable,
+}
+
+/// A column's heading.
+pub(super) struct Heading {
+    /// The groups that it is under.
+    pub(super) groups: String,
+    /// Its lowest cell.
+    pub(super) own: String,
+    /// Both together.
+    pub(super) whole: String,
 }
 
 impl Header {
@@ -85,7 +104,7 @@ impl Header {
     }
 
     /// Each column's heading, with the groups that it is under.
-    pub(super) fn headings(&self, rows: &[Row]) -> Vec<String> {
+    pub(super) fn headings(&self, rows: &[Row]) -> Vec<Heading> {
         let filled = |row: &Row| row.cells.iter().rposition(|it| !it.is_empty());
         let meters = self.meter_rows(rows);
         let all = rows[self.top..self.data]
@@ -95,26 +114,71 @@ impl Header {
 
         let heading = |column| {
             let cells = stacked(&rows[self.top..self.data], column);
-            Vec::from_iter(cells.into_iter().map(|it| it.1)).join(" ")
+            let mut texts = Vec::from_iter(cells.into_iter().map(|(_, text)| text));
+            Heading {
+                whole: texts.join(" "),
+                own: texts.pop().unwrap_or_default().to_owned(),
+                groups: texts.join(" "),
+            }
         };
         (0..width).map(heading).collect()
     }
 
+    /// A row whose formulas have all failed has no number, but somebody may pay for it.
     pub(super) fn meter_rows<'a>(&self, rows: &'a [Row]) -> Vec<MeterRow<'a>> {
-        let mut all = Vec::new();
-        let mut is_other_table = false;
-        for row in &rows[self.data..] {
-            if has_number(row) && !is_footer(row) {
-                all.push(MeterRow {
-                    row,
-                    is_other_table,
-                });
-            } else if distinct(row) == 1 && !is_footer(row) {
-                is_other_table = row.cells.iter().any(|it| proposals::names_other_medium(it));
-            }
-        }
-        all
+        let has_error = |row: &Row| row.cells.iter().any(|cell| is_error(cell));
+        let all = self.sections(rows);
+        all.filter(|MeterRow { row, .. }| (has_number(row) || has_error(row)) && !is_footer(row))
+            .collect()
     }
+
+    /// The rows that state a total of the electricity table, without subtotals and averages.
+    pub(super) fn totals<'a>(&self, rows: &'a [Row]) -> impl Iterator<Item = &'a Row> {
+        let is_total = |cell: &String| {
+            let word = words::plain(cell).replace(' ', "");
+            let ends = ["合计", "总计"].iter().any(|end| word.ends_with(end));
+            ends || matches!(&*word, "total" | "totals" | "grandtotal" | "sum")
+        };
+        let own = self
+            .sections(rows)
+            .filter(|own| own.section != Section::OtherTable);
+        own.map(|own| own.row)
+            .filter(move |row| row.cells.iter().any(is_total))
+    }
+
+    fn sections<'a>(&self, rows: &'a [Row]) -> impl Iterator<Item = MeterRow<'a>> {
+        let mut section = Section::Electricity;
+        let mut follows_title = false;
+        rows[self.data..].iter().map(move |row| {
+            let is_text = !has_number(row) && !is_footer(row);
+            let is_title = is_text && distinct(row) == 1;
+            let is_known = |cell: &&String| proposals::by_heading(cell).is_some();
+
+            if is_title
+                && row
+                    .cells
+                    .iter()
+                    .any(|cell| proposals::names_other_medium(cell))
+            {
+                section = Section::BelowMention;
+            } else if is_title {
+                section = Section::Electricity;
+            } else if is_text
+                && follows_title
+                && section == Section::BelowMention
+                && row.cells.iter().filter(is_known).count() > 1
+            {
+                section = Section::OtherTable;
+            }
+            follows_title = is_title;
+            MeterRow { row, section }
+        })
+    }
+}
+
+/// Whether a cell is the error of a formula, such as `#REF!`.
+pub(super) fn is_error(cell: &str) -> bool {
+    cell.starts_with('#') && cell.ends_with(['!', '?'])
 }
 
 /// The first rows without numbers, as a menu shows them.

@@ -3,6 +3,7 @@
 
 use wattle_formats::registration::MeterKind;
 
+use super::header::Heading;
 use super::{RowKind, SheetColumn, SheetRole, SheetRow};
 use crate::frame::Row;
 use crate::options::{ReadOptions, Stamps};
@@ -21,14 +22,24 @@ fn has(text: &str, words: &str) -> bool {
     words.split('|').any(|it| text.contains(it))
 }
 
-/// The role of each column. A column of numbers that nothing explains has none.
-pub(super) fn roles(headings: &[String], rows: &[&Row]) -> Vec<Option<SheetRole>> {
+/// What a column seems to hold.
+#[derive(Clone, Copy)]
+pub(super) struct Proposal {
+    /// A column of numbers that nothing explains has no role.
+    pub(super) role: Option<SheetRole>,
+    /// Whether the role leaves numbers unbilled, although their heading does not justify that.
+    pub(super) is_guess: bool,
+}
+
+/// The proposal for each column.
+pub(super) fn roles(headings: &[Heading], rows: &[&Row]) -> Vec<Proposal> {
     let cells = |at: usize| rows.iter().map(move |it| it.cell(at));
-    let mut roles = Vec::from_iter(headings.iter().enumerate().map(|(at, heading)| {
-        by_heading(heading).and_then(|role| by_cells(role, heading, cells(at)))
+    let by_words = Vec::from_iter(headings.iter().enumerate().map(|(at, heading)| {
+        by_groups(heading).and_then(|role| by_cells(role, &heading.whole, cells(at)))
     }));
 
-    choose_total(&mut roles, headings);
+    let mut roles = by_words.clone();
+    choose_total(&mut roles, headings, rows);
     keep_first(&mut roles, headings);
     by_arithmetic(&mut roles, rows);
     beside_previous(&mut roles, rows);
@@ -47,26 +58,67 @@ pub(super) fn roles(headings: &[String], rows: &[&Row]) -> Vec<Option<SheetRole>
             (!has_numbers || counts_rows(cells(at))).then_some(SheetRole::Ignore)
         };
     }
+    find_names(&mut roles, headings, rows);
 
-    // Without a heading that says so, the names are in the first column of words.
+    let proposal = |(at, role): (usize, Option<SheetRole>)| {
+        let text = &headings[at].whole;
+        let is_dropped = role == Some(SheetRole::Ignore)
+            && by_words[at].is_some_and(|own| !own.is_text() && own != SheetRole::Date);
+        // A fee such as 电力管理费 has a word for rent, but is charged for electricity.
+        let is_electric =
+            role == Some(SheetRole::OtherCharge) && text.contains('电') && !text.contains('水');
+        let is_guess = (is_dropped || is_electric) && size(rows, at) > 0.0;
+        Proposal { role, is_guess }
+    };
+    roles.into_iter().enumerate().map(proposal).collect()
+}
+
+/// Without a heading that says so, the names are in the first column of words.
+fn find_names(roles: &mut [Option<SheetRole>], headings: &[Heading], rows: &[&Row]) {
     let is_named = |it: &Option<SheetRole>| matches!(it, Some(SheetRole::Name));
     let is_identified = roles
         .iter()
         .any(|it| matches!(it, Some(SheetRole::Room | SheetRole::Meter)));
     let has_words = |at: &usize| {
         roles[*at] == Some(SheetRole::Ignore)
-            && (by_heading(&headings[*at]).is_none() || !is_identified)
+            && (by_heading(&headings[*at].whole).is_none() || !is_identified)
             && rows
                 .iter()
                 .all(|it| it.cell(*at).contains(char::is_alphabetic))
     };
+    // 单位 means both a unit of measurement and an organization.
+    let has_organizations = |at: &usize| {
+        let is_name = |cell: &str| {
+            let letters = cell
+                .chars()
+                .filter(|char| char.is_alphabetic() && !char.is_ascii());
+            letters.count() > 1 && !has(cell, "瓦时|立方|万度")
+        };
+        words::role(&headings[*at].whole) == Some(Role::Unit)
+            && rows.iter().any(|row| is_name(row.cell(*at)))
+    };
+
     if let Some(at) = (0..roles.len())
-        .find(has_words)
+        .find(|at| has_words(at) || has_organizations(at))
         .filter(|_| !roles.iter().any(is_named))
     {
         roles[at] = Some(SheetRole::Name);
     }
-    roles
+}
+
+/// A group such as 电费 or 水费 names the table that a column belongs to, and not its content.
+fn by_groups(heading: &Heading) -> Option<SheetRole> {
+    use SheetRole::{Amount, Capacity, Demand, Energy, Ignore, Meter, OtherCharge, Ratio};
+    let own = by_heading(&heading.own);
+    let whole = by_heading(&heading.whole);
+    let is_money = money(&heading.groups, &words::plain(&heading.groups)).is_some();
+
+    match own {
+        Some(Amount | OtherCharge) if names_other_medium(&heading.groups) => Some(OtherCharge),
+        _ if names_other_medium(&heading.groups) => Some(Ignore),
+        Some(Ratio | Meter | Energy | Capacity | Demand) if is_money => own,
+        _ => whole,
+    }
 }
 
 /// The role that a heading alone suggests, if it is a known one.
@@ -84,7 +136,7 @@ pub(super) fn by_heading(heading: &str) -> Option<SheetRole> {
         return Some(role);
     }
     if let Some(role) = money(heading, &text) {
-        return role;
+        return Some(role);
     }
 
     match words::role(heading) {
@@ -101,8 +153,8 @@ pub(super) fn by_heading(heading: &str) -> Option<SheetRole> {
     }
 }
 
-/// The role of a heading about money. The inner `None` is a question.
-fn money(heading: &str, text: &str) -> Option<Option<SheetRole>> {
+/// The role of a heading about money.
+fn money(heading: &str, text: &str) -> Option<SheetRole> {
     use SheetRole::*;
     // This word is not about rent.
     let text = &text.replace("current", "");
@@ -115,22 +167,20 @@ fn money(heading: &str, text: &str) -> Option<Option<SheetRole>> {
 
     Some(match () {
         _ if has(text, "余额|剩余|欠|押金|预存|实收|已收|上月|上期|balance") && is_amount => {
-            Some(Ignore)
+            Ignore
         }
-        _ if has(text, "服务|service") && Basis::stated(heading) == Some(Basis::Whole) => {
-            Some(Fee)
-        }
-        _ if has(text, "服务|service") => Some(ServiceCharge),
-        _ if is_price && (is_of_band || has(text, "基本|需量|水|demand")) => Some(Ignore),
-        _ if is_price && has(text, "包干|一口价|固定|fixed|inclusive") => Some(FixedPrice),
-        _ if is_price => Some(Price),
+        _ if has(text, "服务|service") && Basis::stated(heading) == Some(Basis::Whole) => Fee,
+        _ if has(text, "服务|service") => ServiceCharge,
+        _ if is_price && (is_of_band || has(text, "基本|需量|水|demand")) => Ignore,
+        _ if is_price && has(text, "包干|一口价|固定|fixed|inclusive") => FixedPrice,
+        _ if is_price => Price,
         _ if !is_amount => return None,
-        _ if has(text, "水费|气费|租|物业|管理费|rent|water") => Some(OtherCharge),
-        _ if has(text, "基本|容量|需量|capacity|demand") => Some(CapacityAmount),
-        _ if has(text, "公摊|分摊|损|shared") => Some(SharedAmount),
-        _ if has(text, "电度|电量电费|energy") || is_of_band => Some(EnergyAmount),
-        _ if has(text, "固定|fee") => Some(Fee),
-        _ => Some(Amount),
+        _ if has(text, "水费|气费|租|物业|管理费|rent|water") => OtherCharge,
+        _ if has(text, "基本|容量|需量|capacity|demand") => CapacityAmount,
+        _ if has(text, "公摊|分摊|损|shared") => SharedAmount,
+        _ if has(text, "电度|电量电费|energy") || is_of_band => EnergyAmount,
+        _ if has(text, "固定|fee") => Fee,
+        _ => Amount,
     })
 }
 
@@ -178,36 +228,46 @@ fn by_cells<'a>(
     }
 }
 
-/// Of several amounts, the last is the total. It includes the other charges before it only if its
-/// heading calls it a total of more than electricity.
-fn choose_total(roles: &mut [Option<SheetRole>], headings: &[String]) {
-    let total = roles.iter().rposition(|it| *it == Some(SheetRole::Amount));
-    let includes_others =
-        total.is_some_and(|at| !headings[at].contains("电费") || headings[at].contains('水'));
+/// Of several amounts, the total is the last that is not far below the largest. The charge for
+/// electricity is its part for energy, and nothing is known about the others.
+fn choose_total(roles: &mut [Option<SheetRole>], headings: &[Heading], rows: &[&Row]) {
+    let is_amount = |at: &usize| roles[*at] == Some(SheetRole::Amount);
+    let amounts = Vec::from_iter((0..roles.len()).filter(is_amount));
+    let largest = amounts.iter().map(|at| size(rows, *at)).fold(0.0, f64::max);
+    let is_large = |at: usize| size(rows, at) * 2.0 >= largest;
+    let Some(total) = amounts.iter().copied().rfind(|at| is_large(*at)) else {
+        return;
+    };
 
-    for (at, role) in roles.iter_mut().enumerate() {
-        let is_left_out = match role {
-            Some(SheetRole::Amount) => Some(at) != total,
-            Some(SheetRole::OtherCharge) => !includes_others || Some(at) > total,
-            _ => false,
-        };
-        if is_left_out {
-            *role = Some(SheetRole::Ignore);
-        }
+    for at in amounts.into_iter().filter(|at| *at != total) {
+        let is_energy = at < total
+            && (is_large(at) || headings[at].whole.starts_with("电费"))
+            && !roles.contains(&Some(SheetRole::EnergyAmount));
+        roles[at] = Some(if is_energy {
+            SheetRole::EnergyAmount
+        } else {
+            SheetRole::Ignore
+        });
     }
 }
 
-/// Gives each single role to its likeliest column. A second register is left open.
-fn keep_first(roles: &mut [Option<SheetRole>], headings: &[String]) {
+/// The sum of a column's numbers, without their signs.
+fn size(rows: &[&Row], at: usize) -> f64 {
+    let numbers = rows.iter().filter_map(|row| number(row, at));
+    numbers.map(f64::abs).sum()
+}
+
+/// Gives each single role, and the fee, to its likeliest column. A second register is left open.
+fn keep_first(roles: &mut [Option<SheetRole>], headings: &[Heading]) {
     let mut order = Vec::from_iter(0..roles.len());
     order.sort_by_key(|at| {
-        let role = words::role(&headings[*at]);
+        let role = words::role(&headings[*at].whole);
         (role == Some(Role::Transformer), role != Some(Role::Asset))
     });
 
     let mut taken = Vec::new();
     for at in order {
-        match roles[at].filter(|it| it.is_single()) {
+        match roles[at].filter(|role| role.is_single() || *role == SheetRole::Fee) {
             Some(SheetRole::Previous | SheetRole::Register) if taken.contains(&roles[at]) => {
                 roles[at] = None;
             }
@@ -273,7 +333,10 @@ fn beside_previous(roles: &mut [Option<SheetRole>], rows: &[&Row]) {
 }
 
 fn number(row: &Row, at: usize) -> Option<f64> {
-    row.cell(at).replace(',', "").parse().ok()
+    row.cell(at)
+        .replace([',', '¥', '￥', '元'], "")
+        .parse()
+        .ok()
 }
 
 /// Whether a cell is a number, and not a telephone or account number.
@@ -333,7 +396,7 @@ pub(super) fn kind(own: &SheetRow, row: &Row, columns: &[SheetColumn]) -> RowKin
 
     match subject {
         Some(RowSubject::LeftOut(_)) => RowKind::Omitted,
-        _ if words::names_subtotal(&name) || words::is_only_total(&name) => RowKind::Omitted,
+        _ if own.is_unrelated => RowKind::Omitted,
         _ if is_export && (is_main || !is_company) => RowKind::MainExport,
         _ if is_main => RowKind::MainMeter,
         Some(RowSubject::Kind(MeterKind::Generation, _) | RowSubject::NamedPlant(_)) => {

@@ -45,7 +45,7 @@ pub enum SheetRole {
     FixedPrice,
     /// What is added to the price, per kWh.
     ServiceCharge,
-    /// A fixed fee per month.
+    /// The month's fee. Several such columns are added.
     Fee,
     /// The total that the tenant is billed.
     Amount,
@@ -71,7 +71,7 @@ const PREVIOUS_BANDS: [&str; 5] = [
 
 impl SheetRole {
     /// The roles that a terminal offers for a column without one.
-    pub(super) const USUAL: [SheetRole; 8] = {
+    pub(super) const USUAL: [SheetRole; 9] = {
         use SheetRole::*;
         [
             Previous,
@@ -82,6 +82,7 @@ impl SheetRole {
             ServiceCharge,
             Fee,
             Amount,
+            OtherCharge,
         ]
     };
 
@@ -159,7 +160,7 @@ impl SheetRole {
             Price => tr!("Price, CNY/kWh"),
             FixedPrice => tr!("All-inclusive price, CNY/kWh"),
             ServiceCharge => tr!("Service charge, CNY/kWh"),
-            Fee => tr!("Monthly fee, CNY"),
+            Fee => tr!("Fee, billed as stated, CNY"),
             Amount => tr!("Total billed, CNY"),
             MixedAmount => tr!("Total with rent or water, CNY"),
             EnergyAmount => tr!("Part for energy, CNY"),
@@ -182,7 +183,10 @@ impl SheetRole {
     /// Whether only one column can have it.
     pub(super) fn is_single(self) -> bool {
         use SheetRole::*;
-        !matches!(self, Ignore | OtherCharge | SharedAmount | EnergyAmount)
+        !matches!(
+            self,
+            Ignore | Fee | OtherCharge | SharedAmount | EnergyAmount
+        )
     }
 
     pub(super) fn is_text(self) -> bool {
