@@ -13,6 +13,7 @@ use wattle_formats::metering::{BillingRead, MeterValues};
 use wattle_formats::record::{Contact, LeaseReason};
 use wattle_formats::registration::{MeterId, ParticipantId, Point, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_words::language::{Language, within};
 
 /// The reason in the `Backdate` of a lease, which every participant can read.
 pub const NEUTRAL_REASON: &str = "lease terms";
@@ -20,6 +21,15 @@ pub const NEUTRAL_REASON: &str = "lease terms";
 /// The reason for the terms that a month's billing sheet states.
 pub fn sheet_reason(month: LocalMonth) -> String {
     tr::tr!("the billing sheet for {}", month)
+}
+
+/// Whether a month's sheet gave a reason. A tenant's view does not show whether a price preceded its
+/// readings, so its reason decides.
+pub fn is_sheet_reason(reason: &str, month: LocalMonth) -> bool {
+    let languages = [Language::English, Language::Chinese];
+    languages
+        .into_iter()
+        .any(|it| within(it, || sheet_reason(month)) == reason)
 }
 
 /// Details of retroactive changes that only their events record.

@@ -40,6 +40,12 @@ pub struct ComparedFigures {
     pub energy_charge: Option<i128>,
     /// The charge for common areas and losses.
     pub shared: Option<i128>,
+    /// Whether one of the spreadsheet's rows states no price.
+    #[serde(default)]
+    pub has_no_price: bool,
+    /// Whether one of its rows covers only a part of the month.
+    #[serde(default)]
+    pub is_prorated: bool,
 }
 
 /// A figure other than the total, in the order in which one explains the next.
@@ -96,6 +102,21 @@ impl Part {
 pub struct Comparison {
     month: LocalMonth,
     tenants: Vec<ComparedTenant>,
+    /// The spreadsheet's own sums that do not add up.
+    failures: Vec<String>,
+    /// What is left out, and what may explain a difference.
+    notes: Vec<String>,
+    fee_offer: Option<FeeOffer>,
+}
+
+/// The offer to bill some of the spreadsheet's columns as each tenant's fee.
+#[derive(Debug, Serialize)]
+#[non_exhaustive]
+pub struct FeeOffer {
+    /// Which columns they are, and who could read the fees.
+    pub text: String,
+    /// The import options that accept it.
+    pub options: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -131,6 +152,8 @@ impl ComparedFigures {
         for (sum, part) in pairs {
             *sum = sum.iter().copied().chain(part).reduce(i128::saturating_add);
         }
+        self.has_no_price |= row.has_no_price;
+        self.is_prorated |= row.is_prorated;
     }
 
     fn of(bill: &Bill) -> ComparedFigures {
@@ -151,6 +174,7 @@ impl ComparedFigures {
                     .sum(),
             ),
             shared: sum(&[LineKind::Losses]),
+            ..ComparedFigures::default()
         }
     }
 }
@@ -190,6 +214,9 @@ impl Comparison {
         let mut comparison = Comparison {
             month,
             tenants: compared.collect(),
+            failures: Vec::new(),
+            notes: Vec::new(),
+            fee_offer: None,
         };
         comparison.judge();
         comparison
@@ -214,6 +241,7 @@ impl Comparison {
 
     /// Adds shared energy that a tenant's draft does not have yet, in nano-yuan.
     pub fn add_shared_energy(&mut self, participant: ParticipantId, amount: i128) {
+        let has_amounts = self.has_amounts();
         let mut all = self.tenants.iter_mut();
         if let Some(tenant) = all.find(|it| it.participant == Some(participant)) {
             let (amount, shared) = (Some(amount), Some(amount));
@@ -224,8 +252,67 @@ impl Comparison {
             });
             tenant.difference =
                 tenant.draft.amount.unwrap_or(0) - tenant.spreadsheet.amount.unwrap_or(0);
+            tenant.judge(has_amounts);
         }
-        self.judge();
+    }
+
+    /// Adds a sum of the spreadsheet that does not add up.
+    pub fn add_failure(&mut self, text: String) {
+        self.failures.push(text);
+    }
+
+    /// Adds a remark that needs no answer.
+    pub fn add_note(&mut self, text: String) {
+        self.notes.push(text);
+    }
+
+    /// Offers to bill some columns as the fee, which `options` do.
+    pub fn offer_fee(&mut self, text: String, options: Vec<String>) {
+        self.fee_offer = Some(FeeOffer { text, options });
+    }
+
+    /// The spreadsheet's own sums that do not add up.
+    pub fn failures(&self) -> &[String] {
+        &self.failures
+    }
+
+    /// What is left out, and what may explain a difference.
+    pub fn notes(&self) -> &[String] {
+        &self.notes
+    }
+
+    /// The offer to bill the columns that explain the differences.
+    pub fn fee_offer(&self) -> Option<&FeeOffer> {
+        self.fee_offer.as_ref()
+    }
+
+    /// The spreadsheet's total for each registered tenant that has one.
+    pub fn stated_amounts(&self) -> impl Iterator<Item = (ParticipantId, i128)> {
+        let tenants = self.tenants.iter();
+        tenants.filter_map(|tenant| tenant.participant.zip(tenant.spreadsheet.amount))
+    }
+
+    /// The name of each tenant whose bill differs, with the difference and its cause.
+    pub fn differences(&self) -> impl Iterator<Item = (&str, String)> {
+        let differing = self
+            .tenants
+            .iter()
+            .filter(|tenant| tenant.is_beyond_tolerance);
+        differing.map(|tenant| {
+            let amount = shown::money(tenant.difference.abs());
+            let text = match (tenant.spreadsheet.amount, tenant.difference) {
+                (None, _) => tenant.cause(),
+                (_, ..0) => tr!("{0} below the sheet. {1}", amount, tenant.cause()),
+                _ => tr!("{0} above the sheet. {1}", amount, tenant.cause()),
+            };
+            (&*tenant.name, text)
+        })
+    }
+
+    /// Each tenant's name, figures in the spreadsheet, and figures in the draft.
+    pub fn figures(&self) -> impl Iterator<Item = (&str, ComparedFigures, ComparedFigures)> {
+        let tenants = self.tenants.iter();
+        tenants.map(|tenant| (&*tenant.name, tenant.spreadsheet, tenant.draft))
     }
 
     /// Whether the spreadsheet has totals. Otherwise only its other figures are compared.
@@ -344,6 +431,14 @@ impl ComparedTenant {
         let differs = |part: &Part| {
             let stated = part.of(&theirs);
             let own = part.of(&ours).unwrap_or(0);
+            // A sheet without a column for shared energy may include it in the energy charge.
+            let with_share = own + ours.shared.unwrap_or(0);
+            if *part == Part::EnergyCharge
+                && theirs.shared.is_none()
+                && stated.is_some_and(|it| !is_beyond_tolerance(it, with_share, AMOUNT_TOLERANCE))
+            {
+                return false;
+            }
             // A part that differs in the other direction does not explain the total.
             let explains = |it: i128| !has_amounts || (own > it) == (self.difference > 0);
             stated.is_some_and(|it| is_beyond_tolerance(it, own, part.tolerance()) && explains(it))
@@ -396,6 +491,17 @@ impl ComparedTenant {
         };
         let ours = show(part.of(&self.draft).unwrap_or(0));
         match part.of(&self.spreadsheet) {
+            Some(theirs) if part == Part::EnergyCharge && self.spreadsheet.has_no_price => tr!(
+                "Energy charge: {0} in the sheet, {1} at the park's tariff, because the row states \
+                 no price",
+                show(theirs),
+                ours
+            ),
+            Some(theirs) if part == Part::Fee && self.spreadsheet.is_prorated => tr!(
+                "Fee: {0} in the sheet, {1} in Wattle, which prorates it by the days of the tenancy",
+                show(theirs),
+                ours
+            ),
             Some(theirs) => tr!(
                 "{0}: {1} in the sheet, {2} in Wattle",
                 part.label(),

@@ -160,6 +160,7 @@ impl<'a> DraftReport<'a> {
                 document.text(excess.sentence());
                 if !excess.tenants.is_empty() {
                     document.table(excess.table(&|id| self.name(id)));
+                    document.notes(excess.limits());
                 }
                 document.notes(excess.doubts().into_iter().filter(|_| is_unclear));
             }
