@@ -111,8 +111,19 @@ fn reading_day_within(days: u64, park: Park<'_>) -> DeliveryInterval {
 
 /// The meters of a point in an interval.
 pub fn meters_of(point: PointId, at: DeliveryInterval, park: Park<'_>) -> Vec<MeterId> {
-    let is_here = |id: &MeterId| point_at(*id, at, park).is_some_and(|it| it.point.id == point);
-    devices(park).map(|it| it.0).filter(is_here).collect()
+    // A list of tenants asks this for each of its points, so the few candidates are found first.
+    let installed = park
+        .registry
+        .billing
+        .iter()
+        .flat_map(|billing| &billing.meters);
+    let assigned = installed.filter(|own| own.point(at) == Some(point));
+    let assigned = Vec::from_iter(assigned.map(|own| own.meter));
+    let candidates =
+        devices(park).filter(|(id, _, first)| *first == Some(point) || assigned.contains(id));
+
+    let is_here = |id: &MeterId| point_at(*id, at, park).is_some_and(|row| row.point.id == point);
+    candidates.map(|(id, ..)| id).filter(is_here).collect()
 }
 
 /// The IDs and asset numbers of every meter that has served a point, for a search.
