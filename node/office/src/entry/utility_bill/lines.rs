@@ -13,7 +13,7 @@ use wattle_words::language::{Language, current_language};
 use crate::Park;
 use crate::entry::{Form, Input, InputKind, input_text, kw, kwh, text};
 use crate::plan::utility_lines;
-use crate::values::BAND_NAMES;
+use crate::values::{self, BAND_NAMES};
 
 /// The inputs with the month's recorded lines, and with the basic charge of the lines `last`.
 pub(super) fn inputs(month: LocalMonth, last: Option<&UtilityLines>, park: Park<'_>) -> Vec<Input> {
@@ -131,7 +131,11 @@ pub(super) fn of(form: &Form, month: LocalMonth, park: Park<'_>) -> Result<Utili
     }
 
     let price = || form.required("basic_price", amount::price);
-    lines.basic = match (form.optional("demand", kw)?, form.optional("capacity", kw)?) {
+    let kva = |text: &str| values::rating(text).or_else(|_| kw(text));
+    lines.basic = match (
+        form.optional("demand", kw)?,
+        form.optional("capacity", kva)?,
+    ) {
         (Some(_), Some(_)) => {
             return Err(tr!(
                 "Enter either the maximum demand or the capacity, whichever the bill charges for."

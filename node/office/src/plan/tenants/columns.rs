@@ -194,7 +194,10 @@ impl Line {
                 .entry((line.participant.clone(), unit))
                 .or_insert(lines.len());
 
-            if let Some(first) = lines.get_mut(first) {
+            if let Some(first) = lines
+                .get_mut(first)
+                .filter(|first| !first.is_apart_from(&line))
+            {
                 first.lease.bears_share |= line.lease.bears_share;
                 let merged = [
                     ("tariff", merge(&mut first.tariff, line.tariff)),
@@ -235,6 +238,19 @@ impl Line {
         Ok(lines)
     }
 
+    /// Whether two of the landlord's rows are a plant and a common area with their own ratings.
+    fn is_apart_from(&self, other: &Line) -> bool {
+        let has_plant = |line: &Line| line.generation.is_some_and(|watts| watts > 0);
+        let connections = self.connection.zip(other.connection);
+        self.is_landlords()
+            && has_plant(self) != has_plant(other)
+            && connections.is_some_and(|(own, other)| own != other)
+    }
+
+    pub(super) fn is_landlords(&self) -> bool {
+        wattle_defaults::park::OPERATOR_NAMES.contains(&&*self.participant)
+    }
+
     fn of(row: &ListRow, time: TimeParser<'_>) -> Result<Line, Refusal> {
         let meter = read(row, "meter", meter)?;
         let mut bands: Option<[WattHours; BANDS]> = None;
@@ -243,6 +259,16 @@ impl Line {
                 bands.get_or_insert_default()[band] = value;
             }
         }
+
+        // A single register often has zeros in the bands' columns.
+        let total = read(row, "register", register)?;
+        let stated_windows = read(row, "windows", windows)?;
+        if stated_windows.is_none() && bands == Some([WattHours::ZERO; BANDS]) {
+            bands.take_if(|_| total.is_some_and(|total| total != WattHours::ZERO));
+        }
+        let sum = |bands: [WattHours; BANDS]| {
+            WattHours(bands.iter().fold(0, |sum, band| band.0.saturating_add(sum)))
+        };
 
         let (pricing, energy_price) = prices(row)?;
         let bears_share = SHARED
@@ -302,7 +328,7 @@ impl Line {
             is_main: meter.is_some_and(|(_, is_main)| is_main),
             meter_key: read(row, "meter key", key)?,
             rated: read(row, "rated", power)?,
-            register: read(row, "register", register)?,
+            register: total.or(bands.map(sum)),
             ratio: read(row, "ratio", ratio)?,
             asset,
             parent: read(row, "parent", identifier)?,
@@ -310,7 +336,7 @@ impl Line {
                 choice(text, &[("interval", false), ("periodic", true)])
             })?,
             profile: read(row, "profile", |text| values::profile(&english(text)))?,
-            windows: read(row, "windows", windows)?,
+            windows: stated_windows.or(bands.map(|_| Windows::OfTariff)),
             bands,
             from: read(row, "from", date)?,
             party: Party {

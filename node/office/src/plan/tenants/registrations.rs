@@ -12,7 +12,7 @@ use wattle_formats::billing::Party;
 use wattle_formats::event::Action;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{
-    MeterId, Metering, Participant, ParticipantId, Point, Registration, Role, TariffId,
+    MeterId, MeterKind, Metering, Participant, ParticipantId, Point, Registration, Role, TariffId,
 };
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::{BuildingId, PointId};
@@ -396,7 +396,7 @@ impl<'a> Plan<'a> {
             }
             return Ok(self.participants[place].id);
         }
-        if wattle_defaults::park::OPERATOR_NAMES.contains(&&name[..])
+        if line.is_landlords()
             && let Some(row) = self.registry.month_terms.last()
         {
             return Ok(row.terms.residue_owner);
@@ -463,6 +463,29 @@ impl<'a> Plan<'a> {
         Some(found.or_else(|| here.find(|id| !self.has_meter(*id, None))))
     }
 
+    /// Whether a row is the landlord's common area and a point its plant, or the reverse. A load
+    /// joins the plant's point only if it has no rating of its own, and no other point to join.
+    fn is_other_use(&self, line: &Line, point: &Point) -> bool {
+        if !line.is_landlords()
+            || line.point.is_some()
+            || line.asset.is_some() && self.has_meter(point.id, line.asset.as_ref())
+        {
+            return false;
+        }
+
+        let is_plant = line.generation.is_some_and(|watts| watts > 0)
+            || line.meter.is_some_and(|kind| kind != MeterKind::Load);
+        let is_beside = |other: &Point| {
+            (other.participant, other.building) == (point.participant, point.building)
+                && (other.generation_w > 0) == is_plant
+        };
+        let has_own_rating = line
+            .connection
+            .is_some_and(|watts| watts != point.connection_w);
+        is_plant != (point.generation_w > 0)
+            && (has_own_rating && line.asset.is_some() || self.points.iter().any(is_beside))
+    }
+
     /// The participant's point in a building: the one that is there, or a new one.
     fn point(
         &mut self,
@@ -476,6 +499,7 @@ impl<'a> Plan<'a> {
             (point.participant, point.building) == (participant, building)
                 && line.point.is_none_or(|id| id == point.id.0)
                 && grouped.is_none_or(|id| id == Some(point.id))
+                && !self.is_other_use(line, point)
         });
         match (same.next(), same.next()) {
             (Some((place, point)), None) => {

@@ -155,6 +155,12 @@ impl Finder<'_> {
             };
             // A cleared term always equals what the point had before its lease.
             let is_outdated = is_outdated && (stated == current || !is_cleared(stated, line));
+            // A month's own fee replaces nothing, even if an earlier month had the same.
+            let is_months_fee = matches!(stated, Term::Fee(_))
+                && self.start.changes_from == Some(from)
+                && self.start.unclosed <= from
+                && starts.iter().all(|start| *start < from);
+            let is_outdated = is_outdated && !is_months_fee;
             if !is_outdated {
                 self.keeps_closed(since);
             }
@@ -163,8 +169,8 @@ impl Finder<'_> {
                 let (column, new) = stated.column_and_value();
                 let (_, old) = old.column_and_value();
                 let text = changed(line.line, column, &line.participant, (&old, &new));
-                self.add(text, from, Input::Lease(point.id, stated.change()))
-                    .is_outdated = is_outdated;
+                let difference = self.add(text, from, Input::Lease(point.id, stated.change()));
+                (difference.overwrites, difference.is_outdated) = (!is_months_fee, is_outdated);
             }
         }
     }

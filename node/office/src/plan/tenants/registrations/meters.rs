@@ -548,13 +548,7 @@ impl<'a> Plan<'a> {
         let adds_up = sum.abs_diff(register.0.into()) <= BANDS_TOLERANCE_WH;
 
         match (line.windows.is_some(), line.bands.is_some()) {
-            (false, false) => {}
-            (false, true) => {
-                return Err(Refusal::new(
-                    tr!("time-of-use registers need the meter's windows"),
-                    tr!("enter tariff in the windows column, or list them"),
-                ));
-            }
+            (false, _) => {}
             _ if adds_up => self.work.plan.opening.push((
                 id,
                 BillingRead {
