@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::plan::payment::PaymentRequest;
 use crate::plan::payment::TYPING_DELAY_DAYS;
-use crate::plan::{DoubtCode, Plan};
+use crate::plan::{Doubt, DoubtCode, Plan};
 use serde::Serialize;
 use tr::tr;
 use unicode_normalization::UnicodeNormalization as _;
@@ -17,7 +17,7 @@ use wattle_formats::event::Action;
 use wattle_formats::hash::sha256;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
-use wattle_reports::account::{Customer, bill_number};
+use wattle_reports::account::{Customer, bill_number, fen};
 use wattle_reports::payment::{Date, Payment};
 use wattle_words::shown;
 
@@ -311,6 +311,54 @@ pub fn plan(rows: &[Row]) -> Plan {
         DoubtCode::OldPayment,
     ];
     plan
+}
+
+/// What a new row's tenant owes, including drafts, if the row pays well above that. The rest may
+/// be rent or water, which [`split`] leaves out.
+pub fn lower_amount_due(row: &Row, customers: &[Customer], today: Date) -> Option<Money> {
+    let payer = customers
+        .iter()
+        .find(|payer| Some(payer.id) == row.participant)?;
+    let due = purpose::debt_and_drafts(payer, today);
+    let is_whole = row.status == Status::New && !row.reference.ends_with(PART_MARK);
+    let is_above = is_whole && due > 0 && is_well_above(row.amount.0.into(), due, payer);
+
+    // Nobody pays for the running month together with an earlier one.
+    let ended = due - purpose::running_draft(payer, today);
+    let due = if ended > 0 { ended } else { due };
+    is_above.then_some(Money(fen(due).try_into().ok()?))
+}
+
+/// The same as [`plan`], with a doubt for each row that has a [`lower_amount_due`].
+pub fn plan_against_debts(rows: &[Row], customers: &[Customer], today: Date) -> Plan {
+    let mut plan = plan(rows);
+    plan.doubts.extend(rows.iter().filter_map(|row| {
+        let due = lower_amount_due(row, customers, today)?;
+        let text = above_due_text(row.amount.0.into(), due.0.into());
+        let part = format!(
+            "--part {}={}",
+            row.line,
+            shown::fixed(due.0 / 10_000_000, 2)
+        );
+        let text = tr!("line {0}: {1}, with {2}", row.line, text, part);
+        Some(Doubt::question(DoubtCode::PaymentAboveDebt, text))
+    }));
+    plan
+}
+
+/// Whether a payment exceeds an amount by more than a rounding. A prepaid account owes nothing.
+pub(crate) fn is_well_above(amount: i128, due: i128, payer: &Customer) -> bool {
+    !payer.is_prepaid && amount > due + due / purpose::ROUNDING_DIVISOR
+}
+
+/// The doubt about a payment that is well above what is due.
+pub fn above_due_text(amount: i128, due: i128) -> String {
+    tr!(
+        "{0} is well above the {1} that the tenant owes, including drafts. If it includes rent or \
+         water, record only the part for electricity",
+        shown::money(amount),
+        shown::money(due)
+    )
 }
 
 /// The total of the new payments, in nano-yuan.

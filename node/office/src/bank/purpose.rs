@@ -21,7 +21,7 @@ const CONJUNCTIONS: &str = "及和与加+、&";
 /// Without a purpose, a payment may cover the debt and this many usual amounts in advance.
 const ADVANCE_FACTOR: i128 = 3;
 /// A payment that is within a twentieth of a bill is that bill, rounded.
-const ROUNDING_DIVISOR: i128 = 20;
+pub(super) const ROUNDING_DIVISOR: i128 = 20;
 /// Without any bill or debt to compare it with, a receipt of more than this is large.
 const LARGE: i128 = 10_000 * Money::YUAN.0 as i128;
 
@@ -157,6 +157,21 @@ pub(super) fn after_payment(receipts: &[&Transaction], payer: &Customer, today: 
         }
     }
     held
+}
+
+/// What a tenant will owe once its drafts are issued.
+pub(super) fn debt_and_drafts(payer: &Customer, today: Date) -> i128 {
+    let debt = Receivable::of(payer, today);
+    debt.outstanding - debt.prepaid + bill_totals(payer, true).sum::<i128>()
+}
+
+/// The part of [`debt_and_drafts`] that is still an estimate, because its month has not ended.
+pub(super) fn running_draft(payer: &Customer, today: Date) -> i128 {
+    let bills = payer.invoices.invoices.iter();
+    bills
+        .filter(|bill| bill.leaf == 0 && bill.month >= today.month())
+        .map(|bill| i128::from(bill.total().0))
+        .sum()
 }
 
 fn bill_totals(payer: &Customer, is_draft: bool) -> impl Iterator<Item = i128> {

@@ -19,6 +19,7 @@ use wattle_words::{moment, shown};
 
 use super::statement::{Statement, Transfer};
 use super::{ABSENT, Examiner, Impact};
+use crate::bank;
 use crate::plan::payment::TYPING_DELAY_DAYS;
 use crate::plan::utility_bill::{self, UtilityBillRequest};
 use crate::plan::{Doubt, DoubtCode, Refusal, note, payment_options};
@@ -347,20 +348,16 @@ impl Examiner<'_> {
             self.show(tr!("Bill for {}", month), shown::money(total));
         }
         self.show(tr!("Unpaid bills"), shown::money(owed));
-        if owed == 0 {
-            return;
+        if owed > 0 {
+            let rest = shown::money((owed - amount).max(0));
+            self.show(tr!("Unpaid after this payment"), rest);
         }
-
-        self.show(
-            tr!("Unpaid after this payment"),
-            shown::money((owed - amount).max(0)),
-        );
 
         let is_shifted = [10, 100, 1_000]
             .iter()
             .any(|factor| owed * factor == amount);
         let usual = owed.max(last.map_or(0, |(_, total)| total));
-        if is_shifted || amount >= usual * ABOVE_DEBT_FACTOR {
+        if owed > 0 && (is_shifted || amount >= usual * ABOVE_DEBT_FACTOR) {
             let text = tr!(
                 "{0} is far above the debt of {1}",
                 shown::money(amount),
@@ -369,7 +366,29 @@ impl Examiner<'_> {
             let mut doubt = Doubt::question(DoubtCode::PaymentAboveDebt, text);
             doubt.is_probably_wrong = is_shifted || !payer.is_prepaid;
             self.raise([doubt]);
+        } else if bank::is_well_above(amount, owed, payer)
+            && !self.is_answered(DoubtCode::PaymentAboveDebt)
+        {
+            // Where no draft is at hand, the last bill stands for it.
+            let drafted = self.drafted(payer.id).or(last.map(|(_, total)| total));
+            let due = owed + drafted.unwrap_or(0);
+            if due > 0 && bank::is_well_above(amount, due, payer) {
+                let text = bank::above_due_text(amount, due);
+                self.raise([Doubt::question(DoubtCode::PaymentAboveDebt, text)]);
+            }
         }
+    }
+
+    /// The total of a tenant's bills that are not issued yet.
+    fn drafted(&self, tenant: ParticipantId) -> Option<i128> {
+        let months = self.records.billing()?.months.into_iter();
+        let drafts = months.filter_map(|month| self.records.draft(month.month));
+        let bills = drafts
+            .flat_map(|draft| draft.bills)
+            .map(|drafted| drafted.bill);
+        let own = bills.filter(|bill| bill.participant == tenant);
+        own.map(|bill| i128::from(bill.total.0))
+            .reduce(|a, b| a + b)
     }
 
     fn compare_with_payments(

@@ -230,10 +230,25 @@ fn payment_dated_in_the_wrong_year_raises_a_warning() {
 }
 
 #[test]
-fn payment_of_ten_times_the_debt_raises_a_warning() {
-    check(DoubtCode::PaymentAboveDebt, ["24800", "20000"], |amount| {
-        payments(amount, "2026-12-01")
-    });
+fn payment_well_above_the_debt_and_the_draft_raises_a_warning() {
+    for wrong in ["24800", "20000"] {
+        check(DoubtCode::PaymentAboveDebt, [wrong, "4000"], |amount| {
+            payments(amount, "2026-12-01")
+        });
+    }
+}
+
+#[test]
+fn only_a_payment_of_ten_times_the_debt_stops_a_script() {
+    for (amount, stops) in [("24800", true), ("20000", false)] {
+        for reviewed in payments(amount, "2026-12-01") {
+            let is_stopped = reviewed
+                .doubts()
+                .iter()
+                .any(|doubt| doubt.is_probably_wrong);
+            assert_eq!(is_stopped, stops, "{amount}");
+        }
+    }
 }
 
 /// An order of 10 kWh in each form that has its own action.

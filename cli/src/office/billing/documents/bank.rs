@@ -76,9 +76,10 @@ pub(super) fn run(
         Consent::new(false, args.dry_run),
         key.clone(),
     );
-    let confirmed = gate
-        .for_items(labels.collect())
-        .confirm(bank::plan(&rows), output)?;
+    let confirmed = gate.for_items(labels.collect()).confirm(
+        bank::plan_against_debts(&rows, &books.customers, park.today()),
+        output,
+    )?;
     let mut new = rows
         .iter_mut()
         .filter(|it| is_new(it))

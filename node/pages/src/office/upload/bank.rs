@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_office::bank::{Row, Status, plan, total};
+use wattle_market::units::Money;
+use wattle_office::bank::{self, Row, Status, plan, total};
 use wattle_office::entry::payment::tenants;
 use wattle_office::review::review;
 use wattle_office::upload::{Kind, Parsed};
@@ -39,6 +40,7 @@ pub fn bank(
         .expect("the rows have been compared with earlier payments");
     let new = rows.iter().filter(|row| row.deposit().is_some());
     let lines = new.map(|row| tr!("line {}", row.line));
+    let due = |row| bank::lower_amount_due(row, customers, park.today());
     let preview = Preview {
         kind: Kind::Bank,
         figures: vec![
@@ -51,14 +53,14 @@ pub fn bank(
         questions: html! {},
         rows: rows
             .iter()
-            .map(|row| item(row, memos[&row.line], fields, park))
+            .map(|row| item(row, memos[&row.line], due(row), fields, park))
             .collect(),
         choices: tenants(customers),
     };
     preview.render(file, fields)
 }
 
-fn item(row: &Row, memo: &str, fields: &Fields, park: Park<'_>) -> Markup {
+fn item(row: &Row, memo: &str, due: Option<Money>, fields: &Fields, park: Park<'_>) -> Markup {
     let (id, tone, status) = match row.status {
         Status::New | Status::Recorded => ("new", Tone::Good, tr!("Ready to import")),
         Status::Duplicate => ("known", Tone::Neutral, tr!("Already recorded")),
@@ -83,8 +85,12 @@ fn item(row: &Row, memo: &str, fields: &Fields, park: Park<'_>) -> Markup {
         } @else { (chooser(&field, &line, current, fields)) }
         (ui::badge(tone, &status))
         @if let Some(remark) = &row.remark { p.full.text-warn { (sentence(remark)) } }
+        @if let Some(due) = due { p.full.text-warn data-above-due {
+            (sentence(&bank::above_due_text(row.amount.0.into(), due.0.into())))
+        } }
         @let part = format!("part:{}", row.line);
-        @if let Some(id) = row.participant.filter(|_| row.held || fields.get(&part).is_some()) {
+        @let can_split = row.held || due.is_some() || fields.get(&part).is_some();
+        @if let Some(id) = row.participant.filter(|_| can_split) {
             div.full.choices {
                 @if row.held { label.check {
                     input type="checkbox" name=(field) value=(id);
@@ -92,7 +98,8 @@ fn item(row: &Row, memo: &str, fields: &Fields, park: Park<'_>) -> Markup {
                 } }
                 label {
                     (tr!("Or only this part, in CNY"))
-                    input name=(part) inputmode="decimal" value=[fields.get(&part)];
+                    input name=(part) inputmode="decimal" value=[fields.get(&part)]
+                        placeholder=[due.map(|due| shown::fixed(due.0 / 10_000_000, 2))];
                 }
                 (answers::apply())
             }

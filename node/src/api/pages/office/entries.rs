@@ -220,15 +220,24 @@ pub(super) async fn waiting_item(context: OfficeContext, item: WaitingRequest) -
 }
 
 pub(super) async fn payment(context: OfficeContext) -> Page {
+    // The review compares the amount with what is due, which includes the drafts.
+    let drafts = match context.fields.get("step") {
+        Some("review" | "sign") => context.draft(10).await?,
+        _ => Drafted::Unavailable,
+    };
     context
         .with_accounts()
         .await?
         .page(move |context| {
+            let mut records = context.records();
+            if let Drafted::Ready(draft) = &drafts {
+                records.drafts = &draft.months;
+            }
             let form = entry::payment::check(
                 &context.accounts,
                 &context.fields,
                 context.park(),
-                &mut context.records(),
+                &mut records,
             );
             Some(render(
                 &form,

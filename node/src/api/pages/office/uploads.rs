@@ -129,6 +129,7 @@ pub(super) async fn sheet(context: OfficeContext, request: Request) -> Page {
         let park = context.park();
         let readable = sheet.as_ref().filter(|_| file.stop.is_none());
         let converted = readable.map(|it| Conversion::of(it, park, &context.records()));
+        let converted = converted.map(|result| result.map(Conversion::awaiting_answers));
         let conversion = converted.transpose().unwrap_or_else(|refusal| {
             file.stop = Some(Question::of(&refusal.page_text()));
             None
