@@ -5,24 +5,28 @@
 
 mod amounts;
 mod answers;
+mod charges;
 mod checks;
 mod list;
 mod matching;
+mod payers;
 mod period;
 mod registers;
 mod step;
+mod sums;
 mod values;
 
 use tr::tr;
-use wattle_files::sheet::{BillingSheet, RowKind, SheetRow};
+use wattle_files::sheet::{BillingSheet, RowKind, SheetRole, SheetRow};
 use wattle_formats::registration::{MeterId, Point};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 
 use crate::plan::{Doubt, Refusal};
-use crate::{Park, Records};
+use crate::{Fields, Park, Records};
 pub use amounts::{SheetAmounts, add_pending_share};
 use answers::Answers;
 pub(crate) use answers::is_lasting_answer;
+use payers::PayerQuestion;
 use period::SheetPeriod;
 pub use step::{ListCheck, SheetStep};
 use values::RowValues;
@@ -64,6 +68,14 @@ pub struct ConvertedRow<'a> {
     pub notes: Vec<String>,
     /// The watt-hours between its two readings, with the ratio.
     pub energy: Option<i128>,
+    /// The form that records its meter's replacement, if its readings suggest one.
+    pub replacement: Option<Fields>,
+    /// What is unclear about its payer.
+    question: Option<PayerQuestion>,
+    /// Whether an answer gives its meter another payer, from the meter's first day.
+    is_reassigned: bool,
+    /// Whether its previous reading is the first of a meter that replaced another.
+    is_new_device: bool,
     /// The registered name of its tenant, or the name that a new one gets.
     tenant: String,
     /// The number that a new meter gets.
@@ -110,6 +122,16 @@ impl ConvertedRow<'_> {
         self.problem.is_some()
     }
 
+    /// The tenant who is billed for it.
+    pub fn payer(&self) -> Option<&str> {
+        (self.kind == RowKind::Tenant).then_some(&self.tenant)
+    }
+
+    /// What is unclear about its payer. Its choices answer that.
+    pub fn question(&self) -> Option<&str> {
+        self.question.as_ref().map(|question| &*question.text)
+    }
+
     /// A new plant's rating in watts, as far as it is known. `None` for any other row.
     pub fn plant_rating(&self) -> Option<Option<u32>> {
         let rating = self.answers.rating_w.or(self.values.capacity_w);
@@ -119,7 +141,7 @@ impl ConvertedRow<'_> {
     /// A new tenancy's first interval, if the user gave one. `None` for any other row.
     pub fn move_in(&self) -> Option<Option<DeliveryInterval>> {
         let is_new = matches!(self.status, RowStatus::New | RowStatus::Successor);
-        (is_new && self.kind == RowKind::Tenant).then_some(self.answers.from)
+        (is_new && !self.is_reassigned && self.kind == RowKind::Tenant).then_some(self.answers.from)
     }
 
     /// The import option that gives it an answer.
@@ -142,7 +164,8 @@ impl ConvertedRow<'_> {
 }
 
 impl<'a> Conversion<'a> {
-    /// Converts a sheet whose questions about columns are answered.
+    /// Converts a sheet whose questions about columns are answered. A row whose payer is unclear
+    /// gets the likeliest one, and [`Conversion::guesses`] warns of that.
     ///
     /// # Errors
     /// If the park has no monthly bills, or none for the time of the readings.
@@ -160,7 +183,7 @@ impl<'a> Conversion<'a> {
 
         let directory = matching::Directory::new(park, records);
         let period = SheetPeriod::of(sheet, &directory, park, records)?;
-        let (rows, missing) = directory.match_rows(sheet, &period);
+        let (rows, missing) = directory.match_rows(sheet, &period, records);
         let mut conversion = Conversion {
             rows,
             missing,
@@ -173,6 +196,30 @@ impl<'a> Conversion<'a> {
         registers::complete(&mut conversion, records);
         checks::add(&mut conversion, records);
         Ok(conversion)
+    }
+
+    /// Leaves out the rows whose payers are unclear, until somebody answers their questions.
+    pub fn awaiting_answers(mut self) -> Conversion<'a> {
+        self.rows.iter_mut().for_each(payers::await_answer);
+        self
+    }
+
+    /// A warning for each payer and each column that was guessed, with the options that decide it.
+    pub fn guesses(&self) -> Vec<Doubt> {
+        let rows = self.rows.iter().filter_map(payers::warning);
+        checks::guessed_columns(self.sheet).chain(rows).collect()
+    }
+
+    /// The prices of the rows that have one for each band, as the option `--price` takes them.
+    pub fn band_prices(&self) -> Option<String> {
+        let mut rows = self.rows.iter().map(|row| row.source);
+        let row =
+            rows.find(|row| row.band_prices.len() > 1 && row.get(SheetRole::Price).is_none())?;
+        let price = |(band, price): &(u8, String)| {
+            let price = price.trim_end_matches('0').trim_end_matches('.');
+            format!("{}={price}", SheetRole::CurrentBand(*band).word())
+        };
+        Some(Vec::from_iter(row.band_prices.iter().map(price)).join(","))
     }
 
     /// The month that it bills.

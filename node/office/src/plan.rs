@@ -196,6 +196,10 @@ pub enum DoubtCode {
     AssumedCapacity,
     /// The park's prices would override a plant's own feed-in price.
     OwnFeedInOverridden,
+    /// A billing sheet's row does not make clear who pays for it.
+    RowPayer,
+    /// A guess leaves a billing sheet's column of numbers unbilled.
+    ColumnRole,
 }
 
 impl DoubtCode {

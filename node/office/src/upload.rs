@@ -101,7 +101,8 @@ impl Upload {
         let mut upload = Upload::default();
         upload.file.layout = sheet::layout_key(bytes).map(|it| with_sheets(it, bytes));
 
-        let read = options::parse(&fields).and_then(|options| {
+        let read = options::parse(&fields).and_then(|mut options| {
+            options.can_ask = true;
             let sheet = sheet::read(bytes, &options)?;
             check_count(sheet.rows.len(), TENANT_ROWS_MAX)?;
             Ok(sheet)

@@ -20,6 +20,7 @@ use wattle_reports::comparison::Comparison;
 use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
+use wattle_words::text::printable;
 
 use super::args::SheetArgs;
 use super::compare;
@@ -32,6 +33,7 @@ use crate::shared::files::settings::Settings;
 use crate::shared::files::{layout, meter_file};
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
+use crate::shared::terminal::question;
 
 #[derive(Debug, Serialize)]
 struct Report {
@@ -45,6 +47,9 @@ struct Report {
     actions: usize,
     /// Null without a draft, or while a dry run has something to sign.
     comparison: Option<Comparison>,
+    /// The command that gives the park's tariff the prices in the rows of a meter's bands.
+    #[serde(skip)]
+    tariff_command: Option<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -52,6 +57,8 @@ struct ReportedRow {
     line: u64,
     name: String,
     kind: &'static str,
+    /// The tenant who is billed for it.
+    payer: Option<String>,
     is_new: bool,
     meter: Option<MeterId>,
     energy_wh: Option<i128>,
@@ -71,41 +78,56 @@ pub(super) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let import = Import {
+    let (sheet, words) = read(args, &args.words, settings)?;
+    let mut import = Import {
         args,
-        sheet: read(args, settings)?,
+        sheet,
         key: park.key(REGISTRAR_KEY)?,
         park,
     };
 
     let registry = import.park.registry()?;
+    let answers = import.ask_about_payers(&registry)?;
+    if !answers.is_empty() {
+        import.sheet = read(args, &[words, answers].concat(), settings)?.0;
+    }
     let conversion = import.convert(&registry)?;
     import.show(&conversion, &registry)?;
+    let guesses = conversion.guesses();
+    confirm_doubts(&guesses, settings, true)?;
+    output.doubts.extend(guesses);
+
     let mut report = Report::of(&conversion, args);
     let mut step = import.sign_next(&conversion, &registry, output)?;
     report.actions = step.plan.actions.len();
-    let mut amounts = conversion.amounts();
-
-    if step.registers && !args.consent.dry_run {
-        let registry = import.park.registry()?;
-        let conversion = import.convert(&registry)?;
-        step = import.sign_next(&conversion, &registry, output)?;
-        report.actions += step.plan.actions.len();
-        amounts = conversion.amounts();
+    // A corrected payer comes first, then the rows' terms, and then the readings.
+    for _ in 0..2 {
+        if step.registers && !args.consent.dry_run {
+            let registry = import.park.registry()?;
+            step = import.sign_next(&import.convert(&registry)?, &registry, output)?;
+            report.actions += step.plan.actions.len();
+        }
     }
-    if let Some(amounts) = amounts.filter(|_| !args.consent.dry_run || report.actions == 0) {
+    if let Some(amounts) = conversion.amounts()
+        && (!args.consent.dry_run || report.actions == 0)
+    {
         report.comparison = import.compare(&amounts)?;
     }
 
     output.print(&report, |writer| report.write(writer))?;
-    check_readings(&step)
+    check_readings(&step, &conversion)
 }
 
-fn read(args: &SheetArgs, settings: &Settings) -> Result<BillingSheet, Failure> {
+/// Returns the sheet, and all options with which it was read.
+fn read(
+    args: &SheetArgs,
+    words: &[String],
+    settings: &Settings,
+) -> Result<(BillingSheet, Vec<String>), Failure> {
     let bytes = meter_file::bytes(&args.file, LIST_BYTES_MAX)?;
-    let read = layout::read(
+    layout::read(
         &bytes,
-        &args.words,
+        words,
         layout::BILLING_SHEET,
         &[],
         settings,
@@ -121,8 +143,7 @@ fn read(args: &SheetArgs, settings: &Settings) -> Result<BillingSheet, Failure> 
             attempt.unresolved = attempt.content.questions();
             Ok(attempt)
         },
-    );
-    Ok(read?.0)
+    )
 }
 
 impl Import<'_> {
@@ -132,6 +153,29 @@ impl Import<'_> {
             Conversion::of(&self.sheet, office, it)
         });
         Ok(converted??)
+    }
+
+    /// Asks a terminal about each unclear payer, and returns the answers as options.
+    fn ask_about_payers(&self, registry: &Registry) -> Result<Vec<String>, Failure> {
+        let settings = self.park.settings;
+        if self.args.consent.yes || !question::is_possible(settings) {
+            return Ok(Vec::new());
+        }
+
+        let conversion = self.convert(registry)?.awaiting_answers();
+        let unclear = conversion
+            .rows
+            .iter()
+            .filter(|row| row.question().is_some());
+        let ask = |row: &ConvertedRow<'_>| {
+            let choices = row.choices.iter();
+            let choices = Vec::from_iter(choices.map(|choice| (printable(&choice.label), choice)));
+            let text = printable(&on_line(row, row.problem.as_deref().unwrap_or_default()));
+            let chosen = question::choose(settings, &text, &choices);
+            let unanswered = || Failure::usage(tr!("the file was not used"), remedy(row));
+            Ok(chosen.ok_or_else(unanswered)?.option.clone())
+        };
+        unclear.map(ask).collect()
     }
 
     /// Shows what each row is, and stops if one needs an answer.
@@ -151,9 +195,13 @@ impl Import<'_> {
             ">kWh".to_owned(),
         ]);
         for row in &conversion.rows {
-            let kind = match row.status {
-                RowStatus::New | RowStatus::Successor => tr!("{}, new", row.kind.label()),
+            let kind = match row.payer() {
+                Some(payer) if payer != row.source.name() => tr!("Billed to {}", payer),
                 _ => row.kind.label(),
+            };
+            let kind = match row.status {
+                RowStatus::New | RowStatus::Successor => tr!("{}, new", kind),
+                _ => kind,
             };
             let energy = row.energy.map(shown::short_kwh).unwrap_or_default();
             table.row([
@@ -166,9 +214,6 @@ impl Import<'_> {
         table.write(&mut io::stderr(), "")?;
 
         let office = self.park.office(registry);
-        let on_line = |row: &ConvertedRow<'_>, text: &str| {
-            format!("{}: {text}", tr!("line {}", row.source.line))
-        };
         let of_rows = conversion
             .rows
             .iter()
@@ -282,12 +327,20 @@ impl Import<'_> {
     }
 }
 
+fn on_line(row: &ConvertedRow<'_>, text: &str) -> String {
+    format!("{}: {text}", tr!("line {}", row.source.line))
+}
+
 /// The options that answer a row's problem.
 fn remedy(row: &ConvertedRow<'_>) -> String {
     let flag = |answer: &str| format!("--as {}", shown::argument(row.option(answer)));
     match (row.status, row.meter) {
         _ if row.plant_rating() == Some(None) => {
-            tr!("add {}, with the plant's own rating", flag("500kW"))
+            tr!(
+                "add {0}, with the plant's own rating, or {1} if the row is a tenant's",
+                flag("500kW"),
+                flag("tenant")
+            )
         }
         (RowStatus::Renamed, Some(meter)) => {
             tr!(
@@ -303,8 +356,36 @@ fn remedy(row: &ConvertedRow<'_>) -> String {
     }
 }
 
+/// The command that records a replacement, from the fields of its form.
+fn replacement_command(form: &Fields) -> String {
+    let field = |name| form.get(name).unwrap_or_default();
+    format!(
+        "wattle registrar meter-replace --meter {} --interval {} --last {}kWh --start {}kWh --ratio {}",
+        field("meter"),
+        form.get("at").unwrap_or("TIME"),
+        form.get("last").unwrap_or("N"),
+        field("start"),
+        field("ratio")
+    )
+}
+
 /// Fails if a reading was left out.
-fn check_readings(step: &SheetStep) -> Result<(), Failure> {
+fn check_readings(step: &SheetStep, conversion: &Conversion<'_>) -> Result<(), Failure> {
+    let is_unrecorded = |row: &&ConvertedRow<'_>| {
+        step.readings
+            .iter()
+            .all(|(line, _)| *line != row.source.line)
+    };
+    let replaced = conversion.rows.iter().filter(is_unrecorded).filter_map(|row| {
+        let command = replacement_command(row.replacement.as_ref()?);
+        let what = tr!("the reading of {} is below the recorded one", row.source.name());
+        let next = tr!(
+            "correct the cell. If the meter was replaced, check the old meter's last reading, run \
+             this, and import the sheet again: {}",
+            command
+        );
+        Some((on_line(row, &what), next))
+    });
     let stopped = step.readings.iter().filter_map(|(line, row)| {
         let what = format!(
             "{}, {}: {}",
@@ -317,7 +398,7 @@ fn check_readings(step: &SheetStep) -> Result<(), Failure> {
             false => (what, tr!("correct the cell")),
         })
     });
-    stop_at(stopped.collect(), Exit::Failure)
+    stop_at(stopped.chain(replaced).collect(), Exit::Failure)
 }
 
 /// Prints all problems with their remedies but the last, which is the failure.
@@ -337,6 +418,7 @@ impl Report {
             line: it.source.line,
             name: it.source.name().to_owned(),
             kind: it.kind.word(),
+            payer: it.payer().map(str::to_owned),
             is_new: it.status == RowStatus::New,
             meter: it.meter,
             energy_wh: it.energy,
@@ -348,6 +430,10 @@ impl Report {
             missing: conversion.missing.iter().map(|it| it.0).collect(),
             actions: 0,
             comparison: None,
+            tariff_command: conversion.band_prices().map(|prices| {
+                let month = conversion.month();
+                format!("wattle registrar tariff set 1 --price {prices} --from {month}-01 --reason {month}")
+            }),
         }
     }
 
@@ -364,7 +450,22 @@ impl Report {
         };
         paragraph(writer, &comparison.verdict())?;
         comparison.table().write(writer, "")?;
-        if comparison.counts().1 > 0 {
+        for text in comparison.failures().iter().chain(comparison.notes()) {
+            paragraph(writer, text)?;
+        }
+        if let Some(offer) = comparison.fee_offer() {
+            let flags = offer
+                .options
+                .iter()
+                .map(|option| format!("--as {}", shown::argument(option)));
+            paragraph(writer, &offer.text)?;
+            writeln!(
+                writer,
+                "{}",
+                tr!("To do that, repeat this command with these options:")
+            )?;
+            writeln!(writer, "  {}", Vec::from_iter(flags).join(" "))?;
+        } else if comparison.counts().1 > 0 {
             paragraph(
                 writer,
                 &tr!(
@@ -372,6 +473,14 @@ impl Report {
                  after wattle treasurer bill record."
                 ),
             )?;
+            if let Some(command) = &self.tariff_command {
+                let text = tr!(
+                    "Rows with a price for each band pay the park's tariff. To give it the sheet's \
+                     prices instead, run:"
+                );
+                paragraph(writer, &text)?;
+                writeln!(writer, "  {command}")?;
+            }
         }
         Ok(())
     }

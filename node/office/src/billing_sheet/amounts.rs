@@ -4,8 +4,9 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use tr::tr;
 use wattle_client::api::{Draft, DraftMonth};
-use wattle_files::sheet::{RowKind, SheetRole};
+use wattle_files::sheet::SheetRole;
 use wattle_formats::books::Reconciliation;
 use wattle_formats::registration::Role;
 use wattle_market::interval::LocalMonth;
@@ -13,11 +14,13 @@ use wattle_reports::account::Customer;
 use wattle_reports::comparison::{ComparedFigures, Comparison};
 use wattle_reports::invoice::Bill;
 
-use super::{Conversion, ConvertedRow, RowStatus};
+use super::charges::{self, ChargeColumn};
+use super::sums::{self, Sums};
+use super::{Conversion, ConvertedRow, RowStatus, registers};
 use crate::plan::documents::BillSource;
 use crate::plan::shared_energy;
 use crate::review::Impact;
-use crate::{Park, Records, values};
+use crate::{Park, Records};
 
 /// What a sheet says about each tenant's bill.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -27,27 +30,74 @@ pub struct SheetAmounts {
     pub month: LocalMonth,
     /// The sums of each tenant's rows, by registered name.
     tenants: BTreeMap<String, ComparedFigures>,
+    #[serde(default)]
+    sums: Sums,
+    #[serde(default)]
+    charges: Vec<ChargeColumn>,
+}
+
+/// Who bears a row's amount.
+pub(super) enum Bearer<'a> {
+    Tenant(&'a str),
+    /// It is knowingly left out.
+    Landlord,
+    /// Nobody has said who pays it, so it is a difference.
+    Undecided,
+    /// It is a subtotal, or is not for electricity.
+    Unrelated,
+}
+
+impl<'a> Bearer<'a> {
+    pub(super) fn of(row: &'a ConvertedRow<'_>) -> Bearer<'a> {
+        let is_open = row.question.is_some() || row.source.name().is_empty();
+        match row.payer() {
+            None if row.source.is_unrelated => Bearer::Unrelated,
+            None if row.question.is_none() => Bearer::Landlord,
+            Some(name) if !is_open || row.problem.is_none() => Bearer::Tenant(name),
+            _ => Bearer::Undecided,
+        }
+    }
 }
 
 impl SheetAmounts {
     pub(super) fn of(conversion: &Conversion<'_>) -> SheetAmounts {
+        let rent = sums::rent_in_total(conversion);
         let mut tenants = BTreeMap::<String, ComparedFigures>::new();
+        let mut left_out = Vec::new();
+        let mut charges = ChargeColumn::all(conversion.sheet);
+
         for row in &conversion.rows {
-            // A row without a name stays open, although somebody may pay for it.
-            let is_nameless = row.source.name().is_empty()
-                && row.answers.kind.is_none()
-                && row.source.get(SheetRole::Register).is_some();
-            let name = match row.status {
-                _ if is_nameless => tr::tr!("line {}", row.source.line),
-                RowStatus::Omitted => continue,
-                _ if row.kind != RowKind::Tenant => continue,
-                _ => row.tenant.clone(),
-            };
-            tenants.entry(name).or_default().add_row(figures(row));
+            let figures = figures(row, &rent, conversion);
+            let amount = figures.amount.filter(|amount| *amount != 0);
+            match Bearer::of(row) {
+                Bearer::Tenant(name) => {
+                    charges
+                        .iter_mut()
+                        .for_each(|column| column.add(name, row.source));
+                    tenants.entry(name.to_owned()).or_default().add_row(figures);
+                }
+                Bearer::Undecided if row.problem.is_some() || amount.is_some() => {
+                    let name =
+                        format!("{}, {}", tr!("line {}", row.source.line), row.source.name());
+                    tenants.insert(name.trim_end_matches(", ").to_owned(), figures);
+                }
+                Bearer::Landlord => {
+                    let name = if row.source.is_continued {
+                        super::payers::separate_name(row.source)
+                    } else {
+                        row.source.name().to_owned()
+                    };
+                    left_out.extend(amount.map(|amount| (name, amount)));
+                }
+                Bearer::Undecided | Bearer::Unrelated => {}
+            }
         }
+
         SheetAmounts {
             month: conversion.month(),
             tenants,
+            sums: Sums::of(conversion, &rent, left_out),
+            charges,
         }
     }
 
@@ -81,6 +131,8 @@ impl SheetAmounts {
         if let Some(month) = month.zip(reconciliation) {
             add_pending_share(&mut comparison, month, park, records);
         }
+        charges::offer(&self.charges, &mut comparison);
+        self.sums.report(&mut comparison);
         comparison
     }
 }
@@ -106,21 +158,22 @@ pub fn add_pending_share(
     }
 }
 
-fn figures(row: &ConvertedRow<'_>) -> ComparedFigures {
-    let sum = |role| {
-        let amounts = row
-            .source
-            .all(role)
-            .filter_map(|it| values::money_cell(it).ok());
-        amounts.map(|it| i128::from(it.0)).reduce(|a, b| a + b)
-    };
+/// `rent` has the columns that are subtracted from the total.
+fn figures(row: &ConvertedRow<'_>, rent: &[usize], conversion: &Conversion<'_>) -> ComparedFigures {
+    let sum = |role| sums::of_role(row.source, role);
+    let period = &conversion.period;
+    let since = row.point.map(|point| point.from).or(row.answers.from);
 
     let mut figures = ComparedFigures::default();
-    figures.amount = sum(SheetRole::Amount).map(|it| it - sum(SheetRole::OtherCharge).unwrap_or(0));
+    figures.amount = sum(SheetRole::Amount).map(|total| total - sums::of_columns(row.source, rent));
     figures.energy = row.values.energy.map(|it| it.0.into()).or(row.energy);
     figures.energy_charge = sum(SheetRole::EnergyAmount);
     figures.demand = sum(SheetRole::CapacityAmount);
     figures.shared = sum(SheetRole::SharedAmount);
     figures.fee = sum(SheetRole::Fee);
+    figures.has_no_price = row.values.price.is_none() && row.source.band_prices.is_empty();
+    figures.is_prorated = row.status == RowStatus::Former
+        || since.is_some_and(|since| period.first < since)
+        || registers::closing_time(row, period, conversion.park) < period.read_at;
     figures
 }

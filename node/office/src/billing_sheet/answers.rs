@@ -10,11 +10,23 @@ use crate::{Park, values};
 
 /// The answer that a known meter has passed to the row's tenant.
 pub(super) const SUCCESSOR: &str = "successor";
+/// The answer that a row has a bill of its own, although its name is blank or somebody else's.
+pub(super) const SEPARATE: &str = "separate";
+/// Starts the answer that a row is on the bill of another row, whose key follows.
+pub(super) const WITH: &str = "with:";
+
+/// Who pays for a tenant's row, other than the tenant that it names.
+#[derive(Debug, Clone)]
+pub(super) enum Payer {
+    Separate,
+    With(String),
+}
 
 /// Later answers replace earlier ones of their kind.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Answers {
     pub(super) kind: Option<RowKind>,
+    pub(super) payer: Option<Payer>,
     /// The row's registered meter.
     pub(super) meter: Option<MeterId>,
     /// Whether the row's name stands for that meter's registered tenant.
@@ -30,13 +42,19 @@ impl Answers {
     pub(super) fn of(row: &SheetRow, park: Park<'_>) -> Answers {
         let mut all = Answers::default();
         for answer in &row.answers {
+            let with = answer
+                .strip_prefix(WITH)
+                .map(|key| Payer::With(key.to_owned()));
+            let payer = with.or((answer == SEPARATE).then_some(Payer::Separate));
             let kind = RowKind::ALL.iter().copied().find(|it| it.word() == answer);
+            let kind = kind.or(payer.as_ref().map(|_| RowKind::Tenant));
+
             if kind.is_some() || answer == SUCCESSOR {
-                (all.kind, all.is_successor) = (kind, kind.is_none());
+                (all.kind, all.payer, all.is_successor) = (kind, payer, kind.is_none());
                 all.is_same_tenant = false;
                 all.meter = all.meter.filter(|_| kind.is_none());
             } else if let Some((meter, name)) = meter_answer(answer) {
-                (all.kind, all.is_successor) = (None, false);
+                (all.kind, all.payer, all.is_successor) = (None, None, false);
                 all.meter = Some(meter);
                 all.is_same_tenant = name.is_none_or(|it| it == name_key(row));
             } else if let Ok(from) = park.interval(answer) {
@@ -48,11 +66,16 @@ impl Answers {
                 all.problem = Some(tr!(
                     "the answer {0} is no date, rating or meter, and none of {1}",
                     format!("{answer:?}"),
-                    format!("{}, {SUCCESSOR}", kinds.join(", "))
+                    format!("{}, {SEPARATE}, {WITH}ROW, {SUCCESSOR}", kinds.join(", "))
                 ));
             }
         }
         all
+    }
+
+    /// Whether they say who pays.
+    pub(super) fn name_payer(&self) -> bool {
+        self.kind.is_some() || self.rating_w.is_some() || self.is_same_tenant || self.is_successor
     }
 }
 

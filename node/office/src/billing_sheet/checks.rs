@@ -1,16 +1,22 @@
 //! What shows that a sheet is misread or incomplete, before anything is signed.
 
 use tr::tr;
-use wattle_files::sheet::{RowKind, SheetRole};
+use wattle_defaults::park::TARIFF;
+use wattle_files::sheet::{BillingSheet, RowKind, SheetRole};
 use wattle_formats::registration::MeterKind;
+use wattle_market::interval::LocalMonth;
+use wattle_market::units::Price;
+use wattle_reports::changes::is_sheet_reason;
 use wattle_reports::comparison::is_beyond_tolerance;
 use wattle_words::shown;
 
+use super::period::SheetPeriod;
 use super::{Conversion, ConvertedRow, RowStatus, registers};
-use crate::Records;
 use crate::plan::reading_rule::wrong_day_text;
+use crate::plan::tenancy::held_since;
 use crate::plan::tenants::line_numbers;
 use crate::plan::{Doubt, DoubtCode};
+use crate::{Park, Records};
 
 /// A sheet rounds its energy to whole kWh.
 const ROUNDING_WH: i128 = 1_000;
@@ -36,7 +42,9 @@ pub(super) fn add(conversion: &mut Conversion<'_>, records: &dyn Records) {
     }));
     doubts.extend(doubt_about_rows(conversion, |row| {
         let meter = row.meter.filter(|_| {
-            row.status == RowStatus::Known && !super::list::opens_meter(row, &period, park)
+            row.status == RowStatus::Known
+                && !row.is_new_device
+                && !super::list::opens_meter(row, &period, park)
         })?;
         let (stated, recorded) = (
             row.values.previous?.total,
@@ -57,6 +65,90 @@ pub(super) fn add(conversion: &mut Conversion<'_>, records: &dyn Records) {
 
     conversion.doubts = doubts;
     conversion.notes = notes(conversion);
+    for row in &mut conversion.rows {
+        let unapplied = unapplied_answer(row, &period, park);
+        row.notes.extend(unapplied);
+        if conversion.sheet.has(SheetRole::Price) && has_lost_price(row, &period, park, records) {
+            row.values.has_lost_price = true;
+            row.notes.push(tr!(
+                "The price is blank, so the park's tariff applies again."
+            ));
+        }
+    }
+}
+
+/// A warning for each column that a guess leaves unbilled.
+pub(super) fn guessed_columns(sheet: &BillingSheet) -> impl Iterator<Item = Doubt> {
+    let guessed = (1..)
+        .zip(&sheet.columns)
+        .filter(|(_, column)| column.is_guessed);
+    guessed.map(|(number, column)| {
+        let text = tr!(
+            "the column “{0}” has numbers that are not billed, because its role is unclear. State \
+             it with {1}",
+            column.header,
+            format!("--as 'column:#{number}=ROLE'")
+        );
+        Doubt::question(DoubtCode::ColumnRole, text)
+    })
+}
+
+/// Whether a row that was read has no price, although its point still has that of a sheet.
+fn has_lost_price(
+    row: &ConvertedRow<'_>,
+    period: &SheetPeriod,
+    park: Park<'_>,
+    records: &dyn Records,
+) -> bool {
+    let is_blank = row.payer().is_some() && row.values.price.is_none() && row.energy.is_some();
+    let Some(point) = row.point.filter(|_| is_blank) else {
+        return false;
+    };
+    let lease = park.registry.lease(point, period.last);
+    if lease.tariff == TARIFF || lease.demand_price == Some(0) && lease.tariff != point.tariff {
+        return false;
+    }
+
+    let versions = park.registry.tariffs.iter();
+    let versions =
+        versions.filter(|version| version.id == lease.tariff && version.from <= period.last);
+    let since = versions.map(|version| version.from).max();
+    let customer = records.customer(point.participant);
+    let mut changes = customer
+        .into_iter()
+        .flat_map(|customer| customer.invoices.backdated);
+    changes.any(|change| {
+        let month = LocalMonth::of(change.first, park.offset());
+        change.action == "set_tariff"
+            && Some(change.first) == since
+            && is_sheet_reason(&change.reason, month)
+    })
+}
+
+/// A rating or a first day that a registered meter does not have.
+fn unapplied_answer(
+    row: &ConvertedRow<'_>,
+    period: &SheetPeriod,
+    park: Park<'_>,
+) -> Option<String> {
+    let meter = row.meter.filter(|_| row.status == RowStatus::Known)?;
+    let rating_w = park.registry.plant_rating(row.point?);
+    let since = held_since(meter, period.last, park);
+
+    if row.answers.rating_w.is_some_and(|watts| watts != rating_w) {
+        return Some(tr!(
+            "The answered rating is not applied to a registered meter. Correct a plant's rating \
+             with {}.",
+            "wattle registrar plant-set"
+        ));
+    }
+    row.answers.from.filter(|from| *from != since).map(|_| {
+        tr!(
+            "The answered first day is not applied, because the meter has been billed since {}. \
+             Correct that in the tenant list.",
+            park.time(since)
+        )
+    })
 }
 
 /// One doubt about all rows that have a finding, which names the first of them.
@@ -132,6 +224,15 @@ fn notes(conversion: &Conversion<'_>) -> Vec<String> {
             "No row is the main meter, so the losses are calculated from the utility's bill."
         ));
     }
+    let unused = conversion.sheet.unused_answers.iter();
+    all.extend(unused.map(|answer| tr!("The answer {} names no row of this sheet.", answer)));
+    let free = rows().filter(|row| row.values.price.is_some_and(|own| own.price == Price::ZERO));
+    all.extend(free.map(|row| {
+        tr!(
+            "{} has a price of 0, so its energy is free. Leave the cell blank for the park's tariff.",
+            row.source.name()
+        )
+    }));
     if let Some(charge) = rows().find_map(|it| it.values.surcharge) {
         all.push(tr!(
             "Some rows have a service charge of {} but no price. Add it to the utility's prices \

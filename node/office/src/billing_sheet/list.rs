@@ -1,7 +1,8 @@
 //! The tenant lists that a sheet's rows stand for.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use wattle_defaults::park::TARIFF;
 use wattle_files::sheet::{RowKind, SheetRole};
 use wattle_formats::record::Request;
 use wattle_formats::registration::Point;
@@ -59,15 +60,17 @@ pub(super) fn opens_meter(row: &ConvertedRow<'_>, period: &SheetPeriod, park: Pa
 
 /// The list that registers the tenants and common areas, and updates their terms.
 pub(super) fn of_tenants(conversion: &Conversion<'_>, mode: ReadMode) -> Option<Fields> {
-    let is_listed =
-        |it: &&ConvertedRow<'_>| !(it.is_landlords_supply() && it.status == RowStatus::New);
-    let rows = Vec::from_iter(
-        conversion
-            .rows
-            .iter()
-            .filter(|it| it.is_usable())
-            .filter(is_listed),
-    );
+    let usable = conversion.rows.iter().filter(|row| row.is_usable());
+    let mut rows = Vec::from_iter(usable);
+    rows.retain(|row| !(row.is_landlords_supply() && row.status == RowStatus::New));
+
+    // An answer may return a meter to a payer that it had before, but no other cell may do that.
+    let reassigned = rows.iter().filter(|row| row.is_reassigned);
+    let payers = BTreeSet::from_iter(reassigned.map(|row| row.payer()));
+    if !payers.is_empty() {
+        rows.retain(|row| payers.contains(&row.payer()));
+        return Some(fields(conversion, &rows, mode).with("replace", "all"));
+    }
     (!rows.is_empty()).then(|| fields(conversion, &rows, mode))
 }
 
@@ -123,10 +126,11 @@ fn fields(conversion: &Conversion<'_>, rows: &[&ConvertedRow<'_>], mode: ReadMod
     for row in rows {
         let own = new_unit(row);
         // A further meter joins its tenant's point, unless it has a start of its own.
-        let point = joined
-            .get(&own)
-            .copied()
-            .filter(|_| row.answers.from.is_none());
+        let point = joined.get(&own).copied().filter(|_| {
+            row.answers
+                .from
+                .is_none_or(|from| row.is_reassigned && from == period.first)
+        });
         let point = row.point.map(|it| it.id).or(point);
         units
             .entry(point.map_or(own, Unit::Registered))
@@ -229,10 +233,11 @@ fn point_cells(
         if capacity.is_some() && pass_on::is_exempt(point, period.last, park) {
             cells.insert("demand price", "none".to_owned());
         }
-        let cleared = conversion
-            .sheet
-            .has(SheetRole::Fee)
-            .then(|| "none".to_owned());
+        let is_read = rows.iter().all(|row| !row.source.is_unread);
+        let cleared = (is_read && conversion.sheet.has(SheetRole::Fee)).then(|| "none".to_owned());
+        if rows.iter().all(|row| row.values.has_lost_price) {
+            cells.insert("tariff", TARIFF.0.to_string());
+        }
         cells.extend(fee.or(cleared).map(|it| ("fee", it)));
     }
     cells
@@ -289,9 +294,22 @@ fn meter_cells(row: &ConvertedRow<'_>, mode: ReadMode, conversion: &Conversion<'
     let rated_w = stated_rating(row, conversion).filter(is_lower);
     cells.extend(rated_w.map(|watts| ("rated", format!("{watts}W"))));
 
-    let has_windows = park
-        .installed(meter)
-        .is_some_and(|it| !it.setup(period.last).windows.is_empty());
+    // A common area is used around the clock, and is billed without its bands.
+    let was_common = row.is_reassigned
+        && row.kind == RowKind::Tenant
+        && directory::tenant(meter, period.last, park)
+            == park
+                .registry
+                .month_terms
+                .last()
+                .map(|row| row.terms.residue_owner);
+    if was_common && mode != ReadMode::Interval {
+        cells.insert("profile", mode.name().to_owned());
+    }
+    let has_windows = was_common
+        || park
+            .installed(meter)
+            .is_some_and(|it| !it.setup(period.last).windows.is_empty());
     let is_successor = row.status == RowStatus::Successor;
     let opening = values
         .previous

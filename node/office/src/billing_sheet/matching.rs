@@ -1,30 +1,26 @@
-//! Finds the registered meter and tenant of each row.
+//! Finds the registered meter of each row.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use tr::tr;
-use wattle_defaults::park::OPERATOR_NAME;
 use wattle_files::sheet::{BillingSheet, RowKind, SheetRole, SheetRow};
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Point};
 use wattle_market::interval::DeliveryInterval;
 
-use super::answers::{self, Answers, SUCCESSOR};
+use super::answers::Answers;
 use super::period::SheetPeriod;
 use super::values::RowValues;
-use super::{ConvertedRow, RowChoice, RowStatus};
+use super::{ConvertedRow, RowStatus, payers};
 use crate::plan::tenancy::LATEST;
 use crate::plan::tenants::normalized;
 use crate::{Park, Records, directory};
-
-/// The registered meters that a new row's menu offers instead.
-const OFFERED_METERS_MAX: usize = 20;
 
 /// The meters without a row, each with its point.
 type Missing<'a> = Vec<(MeterId, Option<&'a Point>)>;
 
 /// The registry, indexed by what a sheet has.
 pub(super) struct Directory<'a> {
-    park: Park<'a>,
+    pub(super) park: Park<'a>,
     kinds: BTreeMap<MeterId, MeterKind>,
     /// Meters by their normalized asset numbers. Import and export can share one.
     assets: BTreeMap<String, Vec<MeterId>>,
@@ -103,21 +99,34 @@ impl<'a> Directory<'a> {
         taken: &BTreeSet<MeterId>,
     ) -> Option<MeterId> {
         let number = row.get(SheetRole::Meter);
-        let id = number
-            .and_then(|it| it.strip_prefix('#')?.parse().ok())
-            .map(MeterId);
-        let named = answers
-            .meter
-            .or(id)
-            .filter(|it| self.kinds.contains_key(it));
+        let named = answers.meter.or_else(|| self.by_id(row));
+        let named = named.filter(|id| self.kinds.contains_key(id));
 
         let is_export = answers.kind.unwrap_or(row.proposed) == RowKind::MainExport;
         let fits = |id: &MeterId| (self.kinds[id] == MeterKind::Export) == is_export;
-        let with_asset = |asset: &str| self.assets.get(&normalized(asset));
+        let with_asset = |asset: &str| self.assets.get(&normalized(&asset_number(asset)));
         let same = with_asset(&row.key).or_else(|| with_asset(number?));
         let same = same.into_iter().flatten().copied();
         let best = same.min_by_key(|id| (taken.contains(id), !fits(id)));
         named.or(best.filter(|id| fits(id) || !taken.contains(id)))
+    }
+
+    /// The meter whose ID a number such as `#5` is, unless the office numbers its own meters so.
+    fn by_id(&self, row: &SheetRow) -> Option<MeterId> {
+        let number = row.get(SheetRole::Meter)?;
+        let id = MeterId(number.strip_prefix('#')?.parse().ok()?);
+        self.kinds.get(&id)?;
+
+        let is_own_number = |asset: &String| asset.strip_suffix('#').is_some_and(is_numeral);
+        let has_own_numbers = self.asset(id).is_some_and(|asset| is_own_number(&asset))
+            || self.assets.contains_key(&asset_number(number));
+        let is_supply = !matches!(self.kind(id, LATEST), RowKind::Tenant | RowKind::CommonArea);
+        let is_tenants = row.proposed == RowKind::Tenant
+            && row
+                .get(SheetRole::Name)
+                .is_some_and(|name| self.participant(name) != self.landlord)
+            && row.get(SheetRole::Amount).is_some();
+        (!(has_own_numbers || is_supply && is_tenants)).then_some(id)
     }
 
     /// The only meter of the row's tenant that no other row has, unless their numbers differ.
@@ -137,16 +146,38 @@ impl<'a> Directory<'a> {
         (!has_number || row.get(SheetRole::Meter).is_none()).then_some(*only)
     }
 
-    fn is_named(&self, row: &SheetRow, tenant: ParticipantId) -> bool {
-        let Some(name) = row.get(SheetRole::Name).map(normalized) else {
-            return true;
-        };
-        let registered = normalized(self.park.name(tenant).unwrap_or_default());
-        // A sheet often shortens a company's name.
-        let contains = |long: &str, short: &str| short.chars().count() > 1 && long.contains(short);
-        match self.tenants.get(&name) {
-            Some(named) => *named == tenant,
-            None => contains(&name, &registered) || contains(&registered, &name),
+    /// The meters with an asset number.
+    pub(super) fn with_asset(&self, asset: &str) -> &[MeterId] {
+        self.assets
+            .get(&normalized(asset))
+            .map_or(&[], Vec::as_slice)
+    }
+
+    /// The participant with a short or legal name.
+    pub(super) fn participant(&self, name: &str) -> Option<ParticipantId> {
+        self.tenants.get(&normalized(name)).copied()
+    }
+
+    /// A participant's short name. Any other name stays as it is.
+    pub(super) fn short_name(&self, name: &str) -> String {
+        let registered = self.participant(name).and_then(|id| self.park.name(id));
+        registered.unwrap_or(name).to_owned()
+    }
+
+    /// The meters that the participant with this name has last.
+    pub(super) fn meters_of(&self, name: &str) -> &[MeterId] {
+        let held = self.participant(name).and_then(|id| self.held.get(&id));
+        held.map_or(&[], Vec::as_slice)
+    }
+
+    /// What a registered meter measures in an interval.
+    pub(super) fn kind(&self, meter: MeterId, at: DeliveryInterval) -> RowKind {
+        match (self.point(meter, at), self.kinds[&meter]) {
+            (None, MeterKind::Export) => RowKind::MainExport,
+            (None, _) => RowKind::MainMeter,
+            (Some(point), _) if Some(point.participant) != self.landlord => RowKind::Tenant,
+            (_, MeterKind::Generation) => RowKind::Plant,
+            _ => RowKind::CommonArea,
         }
     }
 
@@ -155,6 +186,7 @@ impl<'a> Directory<'a> {
         &self,
         sheet: &'a BillingSheet,
         period: &SheetPeriod,
+        records: &dyn Records,
     ) -> (Vec<ConvertedRow<'a>>, Missing<'a>) {
         let mut rows = Vec::from_iter(sheet.rows.iter().map(|it| self.unmatched(it)));
         let mut taken = BTreeSet::new();
@@ -176,20 +208,30 @@ impl<'a> Directory<'a> {
                 .filter(|_| row.answers.kind.is_none());
             taken.extend(row.meter);
         }
+        // The registry remembers that somebody pays for a row which seems to be left out.
+        let is_doubtful = |row: &&mut ConvertedRow<'_>| {
+            row.kind == RowKind::Omitted && row.answers.kind.is_none() && !row.source.is_unrelated
+        };
+        for row in rows
+            .iter_mut()
+            .filter(is_doubtful)
+            .filter(|row| row.meter.is_none())
+        {
+            let mut same = self.with_asset(&row.asset).iter().copied();
+            row.meter = same.find(|meter| !taken.contains(meter));
+            taken.extend(row.meter);
+        }
 
         let free = self.kinds.keys().copied().filter(|it| !taken.contains(it));
         let free = Vec::from_iter(free.filter(|it| self.is_used_in(*it, period)));
-        let mut numbers = BTreeMap::new();
-        for row in &mut rows {
-            match row.meter {
-                Some(meter) => self.describe_known(row, meter, period),
-                None => self.describe_new(row, &free, &mut numbers),
-            }
-            self.read_values(row);
-        }
+        payers::decide(&mut rows, self, &free, period, records);
+        rows.iter_mut().for_each(read_values);
         hold_contested(&mut rows);
 
-        let hand_read = BTreeSet::from_iter(self.hand_read());
+        let mut hand_read = BTreeSet::from_iter(self.hand_read());
+        for meter in rows.iter().filter_map(|row| row.meter) {
+            hand_read.remove(&meter);
+        }
         let missing = free.into_iter().filter(|it| hand_read.contains(it));
         (
             rows,
@@ -201,8 +243,6 @@ impl<'a> Directory<'a> {
 
     fn unmatched(&self, source: &'a SheetRow) -> ConvertedRow<'a> {
         let answers = Answers::of(source, self.park);
-        let registered = self.tenants.get(&normalized(source.name()));
-        let tenant = registered.and_then(|id| self.park.name(*id));
         ConvertedRow {
             source,
             status: RowStatus::New,
@@ -212,15 +252,19 @@ impl<'a> Directory<'a> {
             problem: answers.problem.clone(),
             notes: Vec::new(),
             energy: None,
-            tenant: tenant.unwrap_or(source.name()).to_owned(),
-            asset: source.key.clone(),
+            replacement: None,
+            question: None,
+            is_reassigned: false,
+            is_new_device: false,
+            tenant: self.short_name(source.name()),
+            asset: asset_number(&source.key),
             point: None,
             answers,
             values: RowValues::default(),
         }
     }
 
-    fn point(&self, meter: MeterId, at: DeliveryInterval) -> Option<&'a Point> {
+    pub(super) fn point(&self, meter: MeterId, at: DeliveryInterval) -> Option<&'a Point> {
         Some(&directory::point_at(meter, at, self.park)?.point)
     }
 
@@ -233,162 +277,35 @@ impl<'a> Directory<'a> {
                     .is_none_or(|end| period.first.max(it.point.from) < end)
         })
     }
+}
 
-    fn describe_known(&self, row: &mut ConvertedRow<'a>, meter: MeterId, period: &SheetPeriod) {
-        let source = row.source;
-        let [first, last] = [period.first, period.last].map(|at| self.point(meter, at));
-        let is_own = |point: &&Point| self.is_named(source, point.participant);
-        row.kind = match (last, self.kinds[&meter]) {
-            (None, MeterKind::Export) => RowKind::MainExport,
-            (None, _) => RowKind::MainMeter,
-            (Some(point), _) if Some(point.participant) != self.landlord => RowKind::Tenant,
-            (_, MeterKind::Generation) => RowKind::Plant,
-            _ => RowKind::CommonArea,
-        };
-
-        let is_tenants = row.kind == RowKind::Tenant;
-        let is_renamed = is_tenants && first.into_iter().chain(last).all(|it| !is_own(&it));
-        (row.status, row.point) = match first.filter(is_own) {
-            _ if !is_tenants || last.as_ref().is_some_and(is_own) => (RowStatus::Known, last),
-            Some(point) => (RowStatus::Former, Some(point)),
-            None if row.answers.is_same_tenant => (RowStatus::Known, last),
-            None if row.answers.is_successor => (RowStatus::Successor, None),
-            None => (RowStatus::Renamed, None),
-        };
-        if let Some(name) = row.point.and_then(|it| self.park.name(it.participant)) {
-            name.clone_into(&mut row.tenant);
-        }
-
-        let owner = directory::owner(meter, period.last, self.park);
-        let same = answers::same_meter(source, meter);
-        row.choices = if is_renamed {
-            vec![
-                choice(
-                    source,
-                    &same,
-                    tr!("The same as {}", owner),
-                    row.status == RowStatus::Known,
-                ),
-                choice(
-                    source,
-                    SUCCESSOR,
-                    tr!("Successor of {}", owner),
-                    row.status == RowStatus::Successor,
-                ),
-            ]
-        } else {
-            let answer = if row.answers.meter.is_some() {
-                &same[..]
-            } else {
-                ""
-            };
-            vec![choice(source, answer, row.kind.label(), true)]
-        };
-        row.choices.push(choice(
-            source,
-            RowKind::Omitted.word(),
-            RowKind::Omitted.label(),
-            false,
-        ));
-        if row.status == RowStatus::Renamed {
-            row.problem = Some(tr!(
-                "this meter is registered for {}. Is this a new tenant?",
-                owner
-            ));
-        }
+/// The number under which a meter is registered. `#5` would be an ID, so it becomes `5#`.
+pub(super) fn asset_number(number: &str) -> String {
+    match number.strip_prefix('#').filter(|digits| is_numeral(digits)) {
+        Some(digits) => format!("{digits}#"),
+        None => number.to_owned(),
     }
+}
 
-    /// `numbers` has the tenant and the line of each new meter's number so far.
-    fn describe_new(
-        &self,
-        row: &mut ConvertedRow<'a>,
-        free: &[MeterId],
-        numbers: &mut BTreeMap<&'a str, (String, u64)>,
-    ) {
-        let source = row.source;
-        let kinds = RowKind::ALL.iter().map(|kind| {
-            let is_default = *kind == source.proposed && row.answers.kind.is_none();
-            choice(
-                source,
-                if is_default { "" } else { kind.word() },
-                kind.label(),
-                *kind == row.kind,
-            )
-        });
-        row.choices = kinds.collect();
+fn is_numeral(text: &str) -> bool {
+    text.parse::<u32>().is_ok()
+}
 
-        let tenant = self.tenants.get(&normalized(&row.tenant));
-        let own = tenant
-            .and_then(|it| self.held.get(it))
-            .into_iter()
-            .flatten();
-        let own = Vec::from_iter(own.filter(|it| free.binary_search(it).is_ok()));
-        let others = free.iter().filter(|it| !own.contains(it));
-        for meter in own.iter().copied().chain(others).take(OFFERED_METERS_MAX) {
-            let label = tr!(
-                "The same as {}",
-                directory::label(*meter, LATEST, self.park)
-            );
-            row.choices.push(choice(
-                source,
-                &answers::same_meter(source, *meter),
-                label,
-                false,
-            ));
-        }
-
-        if row.kind == RowKind::Omitted {
-            row.status = RowStatus::Omitted;
-            return;
-        }
-        if source.name().is_empty() {
-            row.problem = Some(tr!(
-                "this row has a reading, but no name or meter number. Add one in the spreadsheet, \
-                 or leave the row out"
-            ));
-            return;
-        }
-        if row.kind != RowKind::Tenant {
-            OPERATOR_NAME.clone_into(&mut row.tenant);
-        } else if let Some(meter) = own.first() {
-            row.notes.push(tr!(
-                "{} has no row. If this meter replaced it, record the replacement first.",
-                directory::label(**meter, LATEST, self.park)
-            ));
-        }
-
-        let Some(number) = source.get(SheetRole::Meter) else {
-            return;
-        };
-        match numbers.get(number) {
-            _ if row.kind == RowKind::MainExport => number.clone_into(&mut row.asset),
-            None => _ = numbers.insert(number, (row.tenant.clone(), source.line)),
-            Some((tenant, line)) if *tenant == row.tenant => row.notes.push(tr!(
-                "Line {} has the same meter number, so this row counts as a further register.",
-                line
-            )),
-            Some((_, line)) => {
-                row.problem = Some(tr!(
-                    "line {} has the same meter number. Correct it, or register that row first if \
-                     this tenant took over its meter",
-                    line
-                ));
-            }
-        }
+fn read_values(row: &mut ConvertedRow<'_>) {
+    if row.status == RowStatus::Omitted {
+        return;
     }
-
-    fn read_values(&self, row: &mut ConvertedRow<'_>) {
-        if row.status == RowStatus::Omitted {
-            return;
-        }
-        match RowValues::of(row.source, row.kind == RowKind::Tenant) {
-            Ok(values) => row.values = values,
-            Err(problem) => row.problem = Some(problem),
-        }
-        if row.plant_rating() == Some(None) {
-            row.problem
-                .get_or_insert_with(|| tr!("the plant's rating in kW is missing"));
-        }
+    match RowValues::of(row.source, row.kind == RowKind::Tenant) {
+        Ok(values) => row.values = values,
+        Err(problem) => row.problem = Some(problem),
+    }
+    // A row that is withdrawn opens with its closing reading, so that it has no energy.
+    if row.answers.kind == Some(RowKind::Omitted) {
+        (row.values.previous, row.values.energy) = (row.values.current, None);
+    }
+    if row.plant_rating() == Some(None) {
+        row.problem
+            .get_or_insert_with(|| tr!("the plant's rating in kW is missing"));
     }
 }
 
@@ -407,17 +324,5 @@ fn hold_contested(rows: &mut [ConvertedRow<'_>]) {
         } else if first != row.source.line {
             row.problem = Some(tr!("line {} has the same meter", first));
         }
-    }
-}
-
-fn choice(row: &SheetRow, answer: &str, label: String, is_chosen: bool) -> RowChoice {
-    RowChoice {
-        option: if answer.is_empty() {
-            String::new()
-        } else {
-            answers::option(row, answer)
-        },
-        label,
-        is_chosen,
     }
 }

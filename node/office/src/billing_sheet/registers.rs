@@ -2,7 +2,7 @@
 
 use tr::tr;
 use wattle_files::sheet::RowKind;
-use wattle_files::{ReadOptions, Series, Zone};
+use wattle_files::{ReadOptions, Series, Zone, ratio_text};
 use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::{MeterId, Ratio};
 use wattle_market::interval::DeliveryInterval;
@@ -69,8 +69,73 @@ pub(super) fn complete(conversion: &mut Conversion<'_>, records: &dyn Records) {
         row.energy = advance.map(|it| ratio.primary(it));
         if row.is_usable() && (!period.is_opening || row.values.current.is_none()) {
             note_gaps(row);
+            offer_replacement(row, &period, park, records);
         }
     }
+}
+
+/// Offers to record a replacement if a row's readings are below the recorded one. A closing reading
+/// below it is left out, so that the other rows can be recorded.
+fn offer_replacement(
+    row: &mut ConvertedRow<'_>,
+    period: &SheetPeriod,
+    park: Park<'_>,
+    records: &dyn Records,
+) -> Option<()> {
+    let meter = row.meter?;
+    if row.status != RowStatus::Known || super::list::opens_meter(row, period, park) {
+        return None;
+    }
+    let current = row.values.current?.total;
+    let previous = row.values.previous.map(|registers| registers.total);
+    let recorded = opening(meter, period, park, records)?;
+    let start = previous.filter(|previous| previous.0 < recorded.register.0 / 2);
+    if start.is_none() && recorded.register <= current {
+        return None;
+    }
+
+    let segments = records
+        .registers(meter, (recorded.interval, period.read_at))?
+        .segments;
+    let mut changes = segments
+        .iter()
+        .filter(|segment| recorded.interval < segment.from);
+    if let Some(change) = changes.rfind(|segment| segment.last != segment.start) {
+        row.is_new_device = previous == Some(change.start);
+        return None;
+    }
+
+    // A row that starts with the new meter suggests that the old one counted nothing more.
+    let kwh = |register: WattHours| shown::fixed(register.0, 3);
+    let at = recorded.interval.next().max(period.first).next();
+    let mut form = Fields::default()
+        .with("form", "replacement")
+        .with("step", "edit")
+        .with("meter", meter)
+        .with("start", kwh(start.unwrap_or_default()))
+        .with("ratio", ratio_text(ratio(row, period, park)));
+    if start.is_some() {
+        let at = park.time(at).replace(' ', "T");
+        form = form.with("at", at).with("last", kwh(recorded.register));
+    }
+    row.replacement = Some(form);
+
+    let below = shown::energy(recorded.register);
+    row.notes.push(if current < recorded.register {
+        row.values.current = None;
+        tr!(
+            "The reading is below the recorded {}, so it is left out. If the meter was replaced, \
+             record that, and import the sheet again.",
+            below
+        )
+    } else {
+        tr!(
+            "The previous reading is far below the recorded {}. If the meter was replaced, record \
+             that first.",
+            below
+        )
+    });
+    Some(())
 }
 
 fn note_gaps(row: &mut ConvertedRow<'_>) {
@@ -80,6 +145,12 @@ fn note_gaps(row: &mut ConvertedRow<'_>) {
         (_, None) => row
             .notes
             .push(tr!("The meter was not read, so its energy is estimated.")),
+        (Some(previous), Some(current)) if is_new && current.total < previous.total => {
+            row.problem = Some(tr!(
+                "the reading is below the previous one. If the meter rolled over or was replaced, \
+                 import the row without its current reading, and record a replacement first"
+            ));
+        }
         (None, _) if is_new => row.notes.push(tr!(
             "There is no previous reading, so billing starts with this one."
         )),

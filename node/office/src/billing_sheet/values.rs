@@ -39,6 +39,8 @@ pub(super) struct RowValues {
     /// A service charge that has no price beside it.
     pub(super) surcharge: Option<Price>,
     pub(super) fee: Option<Money>,
+    /// Whether its price is blank, although an earlier sheet gave it one.
+    pub(super) has_lost_price: bool,
 }
 
 impl RowValues {
@@ -57,12 +59,14 @@ impl RowValues {
         if is_tenant {
             let service = price(SheetRole::ServiceCharge)?;
             let inclusive = price(SheetRole::FixedPrice)?;
-            all.price = inclusive.or(price(SheetRole::Price)?).map(|it| RowPrice {
+            let stated = inclusive.or(price(SheetRole::Price)?);
+            let free = (service.is_none() && is_free(row)).then_some(Price::ZERO);
+            all.price = stated.or(free).map(|it| RowPrice {
                 price: Price(it.0.saturating_add(service.unwrap_or(Price::ZERO).0)),
                 is_inclusive: inclusive.is_some(),
             });
             all.surcharge = service.filter(|_| all.price.is_none());
-            all.fee = cell(row, SheetRole::Fee, values::money_cell)?;
+            all.fee = fee(row)?;
         }
 
         let keeps_bands = is_tenant && all.price.is_none();
@@ -79,6 +83,32 @@ impl RowValues {
             keeps_bands,
         )?;
         Ok(all)
+    }
+}
+
+/// A price of 0 means that, unless the row charges for its energy all the same.
+fn is_free(row: &SheetRow) -> bool {
+    use SheetRole::{Amount, CurrentBand, EnergyAmount, Price};
+    let is_zero = |cell: &str| cell.parse::<f64>() == Ok(0.0);
+    let has_bands = (0..5).any(|band| row.get(CurrentBand(band)).is_some_and(|cell| cell != "0Wh"));
+    let charge = row.get(EnergyAmount).or(row.get(Amount));
+    row.get(Price).is_some_and(is_zero) && charge.map_or(!has_bands, is_zero)
+}
+
+/// The sum of a row's fees.
+fn fee(row: &SheetRow) -> Result<Option<Money>, String> {
+    let mut sum = None;
+    for text in row.all(SheetRole::Fee) {
+        let fee = values::money_cell(text).map_err(|_| invalid(text, SheetRole::Fee))?;
+        sum = Some(fee.0.saturating_add(sum.unwrap_or(0)));
+    }
+
+    match sum {
+        Some(..0) => Err(tr!(
+            "the fee is negative. Do not import a discount for the power factor, but pass it on \
+             with its box on the utility bill's form"
+        )),
+        _ => Ok(sum.map(Money)),
     }
 }
 
@@ -120,15 +150,22 @@ fn cell<T>(
     role: SheetRole,
     parse: fn(&str) -> Result<T, String>,
 ) -> Result<Option<T>, String> {
-    let invalid = |text: &str| {
-        tr!(
-            "{0} is not valid as “{1}”",
-            format!("{text:?}"),
-            role.label()
-        )
-    };
     let value = row
         .get(role)
-        .map(|text| parse(text).map_err(|_| invalid(text)));
+        .map(|text| parse(text).map_err(|_| invalid(text, role)));
     value.transpose()
+}
+
+fn invalid(text: &str, role: SheetRole) -> String {
+    let text = tr!(
+        "{0} is not valid as “{1}”",
+        format!("{text:?}"),
+        role.label()
+    );
+    match role {
+        SheetRole::Register | SheetRole::CurrentBand(_) => {
+            tr!("{}. Leave the cell blank if the meter was not read", text)
+        }
+        _ => text,
+    }
 }

@@ -14,8 +14,8 @@ use wattle_words::shown;
 use wattle_words::text::one_line;
 
 use super::Planned;
-use crate::office::sentence;
 use crate::office::upload::readings::remarks as reading_remarks;
+use crate::office::{TASK, sentence};
 use crate::ui::{self, Tone};
 
 pub(super) fn render(
@@ -142,6 +142,11 @@ fn remarks(
     let all = html! {
         @if let Some(text) = &row.problem { p.text-warn { (sentence(text)) } }
         @for note in &row.notes { p.soft { (sentence(note)) } }
+        @if let Some(form) = &row.replacement {
+            a.button.secondary.small data-replacement href=(form.address(TASK)) {
+                (tr!("Replace a meter"))
+            }
+        }
         @if let Some(it) = reading { (reading_remarks(it, fields)) }
     };
     html! { @if !all.0.is_empty() { tr.remarks { td colspan=(columns) { div { (all) } } } } }
