@@ -13,6 +13,7 @@ use wattle_office::plan::prices::{Prices, name_bands};
 
 use super::super::office::{Office, at, price};
 use super::arithmetic::{FEED_IN, SUCCESSOR, Stay};
+use super::shapes::Shape;
 use super::truth::{
     Bands, Basic, CAFE, COLD_STORE, DINER, EXPORT, IMPORT, MAIN, MILL, NEVER, OWN_PRICES, SHOP,
     SOLAR, Truth,
@@ -25,6 +26,7 @@ const MISREADING: i64 = 70;
 
 pub(super) struct Clerk<'a> {
     truth: &'a Truth,
+    shape: Shape,
     pub(super) office: Office,
 }
 
@@ -38,10 +40,11 @@ fn number(meter: usize) -> String {
 
 impl<'a> Clerk<'a> {
     /// Founds the park as `wattle setup` does.
-    pub(super) fn new(truth: &'a Truth) -> Clerk<'a> {
+    pub(super) fn new(truth: &'a Truth, shape: Shape) -> Clerk<'a> {
         let first = at(&truth.story.first.to_string());
         let mut clerk = Clerk {
             truth,
+            shape,
             office: Office::moved_in(truth.province, first),
         };
 
@@ -219,10 +222,18 @@ impl<'a> Clerk<'a> {
         let move_in = story.vacancy.as_ref().map(|it| it.end);
         let move_in = move_in.filter(|day| month == 1 && *day < NEVER);
         let answer = move_in.map(|day| format!("row:{SUCCESSOR}=successor,{}", story.date(day)));
-        let answers = Vec::from_iter(answer.as_deref());
-        self.office
-            .upload_sheet(&self.sheet(month), &answers)
-            .raised
+        let mut answers = Vec::from_iter(answer.as_deref());
+
+        let mut sheet = self.sheet(month);
+        let shape = self.shape;
+        let answer = shape.apply(&mut sheet, month, self.truth, &self.office);
+        if let Some(answer) = &answer {
+            let asked = self.office.clone().upload_sheet(&sheet, &answers).raised;
+            let is_asked = |text: &String| text.ends_with("Who is billed for this row?");
+            assert!(asked.iter().any(is_asked), "{shape:?}: {asked:?}");
+            answers.push(answer);
+        }
+        self.office.upload_sheet(&sheet, &answers).raised
     }
 
     fn meter_id(&self, meter: usize) -> u32 {
