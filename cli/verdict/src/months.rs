@@ -85,8 +85,8 @@ pub(crate) fn add_problems(document: &mut Document, summary: &Summary, verdict: 
         if !period.tenants.is_empty() {
             document.table(period.table(&|id| name(id, summary)));
         }
+        document.notes(period.limits().into_iter().chain(period.doubts()));
         add_bills(document, summary, verdict);
-        document.notes(period.doubts().into_iter().chain(period.limits()));
     }
     add_plants(document, summary, verdict);
     for month in verdict.reconciliations.iter().rev() {

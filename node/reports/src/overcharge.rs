@@ -79,6 +79,8 @@ pub struct OverchargedTenant {
     pub months: Vec<LocalMonth>,
     /// The grid energy, in Wh.
     pub energy: i128,
+    /// What that energy cost at the utility's prices.
+    pub cost: i128,
     /// What was paid.
     pub paid: i128,
     /// What was allowed.
@@ -111,6 +113,7 @@ impl PeriodExcess {
                 sum.participant = it.participant;
                 sum.months.push(*month);
                 sum.energy += i128::from(it.energy.0);
+                sum.cost += it.cost(own.utility_price.unwrap_or_default(), own.limit);
                 sum.paid += i128::from(it.paid.0);
                 sum.allowed += i128::from(it.allowed.unwrap_or_default().0);
                 sum.excess += i128::from(excess.0);
@@ -184,11 +187,6 @@ impl PeriodExcess {
         let period = self.period();
         match self.excess {
             None => tr!("Cannot tell whether anyone was overcharged in {}.", period),
-            Some(Money::ZERO) if self.cleared_by_weighting > Money::ZERO => tr!(
-                "No overcharge was found in {0}, once {1} is excused by peak hours and demand.",
-                period,
-                shown::amount(self.cleared_by_weighting)
-            ),
             Some(Money::ZERO) => tr!("No overcharge was found in {}.", period),
             Some(excess) => tr!(
                 "{n} tenant paid {0} above the limit in {1}."
@@ -208,15 +206,10 @@ impl PeriodExcess {
             Some(excess) => tr!("YES, by {0} in {1}", shown::amount(excess), period),
         };
 
-        let possible = self
-            .possible_excess
-            .map(|it| tr!("possibly {}", shown::amount(it)));
-        let excused = (self.cleared_by_weighting > Money::ZERO).then(|| {
-            let amount = shown::amount(self.cleared_by_weighting);
-            tr!("{} excused by peak hours and demand", amount)
-        });
-        let parts = [Some(answer), possible, excused];
-        Vec::from_iter(parts.into_iter().flatten()).join(&tr!("; "))
+        match self.possible_excess {
+            Some(amount) => [answer, tr!("possibly {}", shown::amount(amount))].join(&tr!("; ")),
+            None => answer,
+        }
     }
 
     /// One sentence for each missing or contradicted input, with its months, and the figures that
@@ -245,7 +238,18 @@ impl PeriodExcess {
 
     /// Sentences on the limit, and on what the weighting and solar energy contribute to the answer.
     pub fn limits(&self) -> Vec<String> {
-        let mut all = vec![limit_text(self.limit)];
+        let mut all = Vec::from_iter(self.surcharges());
+        if !all.is_empty() {
+            all.push(tr!(
+                "A markup can be lower than the surcharge, because no cost is counted below the \
+                 utility's average price, which includes its basic charge."
+            ));
+        }
+        all.push(if self.tenants.is_empty() {
+            limit_text(self.limit)
+        } else {
+            table_legend(self.limit)
+        });
         all.extend(grounds::weighting_sentences(&self.grounds));
 
         let [allowed, excess] = [self.allowed_on_solar, self.excess_on_solar].map(shown::amount);
@@ -264,6 +268,27 @@ impl PeriodExcess {
             ));
         }
         all
+    }
+
+    /// One sentence for each month with an excess whose prices had a surcharge.
+    fn surcharges(&self) -> impl Iterator<Item = String> {
+        let has_excess = |month| {
+            self.tenants
+                .iter()
+                .any(|tenant| tenant.months.contains(&month))
+        };
+        let months = self
+            .grounds
+            .iter()
+            .filter(move |grounds| has_excess(grounds.month));
+        months.filter_map(|grounds| {
+            let surcharge = grounds.surcharge.filter(|price| *price > Price::ZERO)?;
+            Some(tr!(
+                "{0}: The office added a surcharge of {1} to the utility's prices.",
+                grounds.month,
+                shown::unit_price(surcharge)
+            ))
+        })
     }
 
     /// Those sentences, and others on the excluded charges and the figure's reliability.
@@ -289,22 +314,23 @@ impl PeriodExcess {
     pub fn table(&self, names: Names<'_>) -> Table {
         let mut table = Table::of([
             tr!("Tenant"),
-            tr!(">Months"),
-            tr!(">Price, CNY/kWh"),
-            tr!(">Paid, CNY"),
-            tr!(">Allowed, CNY"),
-            tr!(">Excess, CNY"),
+            ">kWh".to_owned(),
+            tr!(">Cost"),
+            tr!(">Limit"),
+            tr!(">Charged"),
+            tr!(">Excess"),
+            tr!(">Markup/kWh"),
         ]);
-        for it in &self.tenants {
-            let price = average_price(it.paid, it.energy)
-                .map_or("–".to_owned(), |it| shown::average(Price(narrow(it))));
-            let amounts = [it.paid, it.allowed, it.excess].map(shown::yuan);
-            table.labeled(
-                names(it.participant),
-                [it.months.len().to_string(), price]
-                    .into_iter()
-                    .chain(amounts),
-            );
+        for tenant in &self.tenants {
+            let energy = shown::decimal(tenant.energy, 1_000, 0);
+            let amounts =
+                [tenant.cost, tenant.allowed, tenant.paid, tenant.excess].map(shown::yuan);
+            let markup = average_price(tenant.paid - tenant.cost, tenant.energy)
+                .map_or("–".to_owned(), |price| {
+                    shown::average(Price(narrow(price)))
+                });
+            let cells = [energy].into_iter().chain(amounts).chain([markup]);
+            table.labeled(names(tenant.participant), cells);
         }
         table
     }
@@ -325,7 +351,7 @@ impl PeriodExcess {
                 shown::average(it)
             )
         });
-        document.notes(price.into_iter().chain(self.statement()));
+        document.notes(self.statement().into_iter().chain(price));
     }
 }
 
@@ -353,6 +379,24 @@ pub fn limit_text(limit: ResaleLimit) -> String {
             markup
         )
     }
+}
+
+/// How the columns of [`PeriodExcess::table`] follow from each other.
+fn table_legend(limit: ResaleLimit) -> String {
+    let cost = if limit.is_weighted {
+        tr!(
+            "The cost is that of the tenant's kWh at the utility's prices for its hours and its \
+             demand, and at least at the average price."
+        )
+    } else {
+        tr!("The cost is that of the tenant's kWh at the utility's average price.")
+    };
+    tr!(
+        "{0} The limit is the cost plus {1}, and the excess is what was charged above it, including \
+         fees. Amounts are in CNY.",
+        cost,
+        shown::percent(i128::from(limit.markup_bp))
+    )
 }
 
 /// One tenant's excess in a sentence, without the name.

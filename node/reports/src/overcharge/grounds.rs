@@ -14,6 +14,7 @@ use crate::bands;
 #[derive(Debug, Clone)]
 pub(super) struct Grounds {
     pub(super) month: LocalMonth,
+    pub(super) surcharge: Option<Price>,
     obstacles: Vec<OverchargeObstacle>,
     excused: Money,
     band_prices: Option<[Option<Price>; BANDS]>,
@@ -28,6 +29,7 @@ impl Grounds {
         let is_noticeable = verdict.excused >= Money::YUAN;
         Grounds {
             month,
+            surcharge: verdict.surcharge,
             obstacles: verdict.obstacles.clone(),
             excused: if is_noticeable {
                 verdict.excused
@@ -156,10 +158,8 @@ pub(super) fn weighting_sentences(months: &[Grounds]) -> Vec<String> {
     let mut all = Vec::new();
     for month in months.clone().filter(|it| !it.entries().is_empty()) {
         all.push(tr!(
-            "{0}: {1} is excused by peak hours and demand. The office typed these lines of the \
-             utility bill: {2}.",
+            "{0}: The costs rest on these lines of the utility bill, as the office typed them: {1}.",
             month.month,
-            shown::amount(month.excused),
             month.entries().join(&tr!(", "))
         ));
     }

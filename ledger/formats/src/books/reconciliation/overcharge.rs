@@ -234,6 +234,9 @@ pub struct Overcharge {
     /// The utility's charge for demand or capacity that it used; null if none is recorded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub basic_charge: Option<BasicCharge>,
+    /// What the office added to the utility's prices; null unless it billed at those.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub surcharge: Option<Price>,
     /// The share of the billed energy that the grid connection confirms, in basis points. An older
     /// node has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -293,14 +296,20 @@ impl TenantExcess {
         }
     }
 
-    /// The allowed amount and the excess at a price.
-    fn allowed_and_excess(&self, price: Price, limit: ResaleLimit) -> (Money, Money) {
+    /// What the tenant's energy costs at the utility's average price, in nano-yuan. The weighting
+    /// can only raise that.
+    pub fn cost(&self, price: Price, limit: ResaleLimit) -> i128 {
         let price = price.min(self.long_period_price.unwrap_or(price));
         let weighted = self
             .weighted_energy
             .filter(|_| limit.is_weighted)
             .unwrap_or_default();
-        let cost = i128::from(self.energy.max(weighted).0.max(0)) * i128::from(price.0.max(0));
+        i128::from(self.energy.max(weighted).0.max(0)) * i128::from(price.0.max(0))
+    }
+
+    /// The allowed amount and the excess at a price.
+    fn allowed_and_excess(&self, price: Price, limit: ResaleLimit) -> (Money, Money) {
+        let cost = self.cost(price, limit);
         let allowed = cost.saturating_mul(10_000 + i128::from(limit.markup_bp)) / 10_000;
         let fen = i128::from(Money::FEN.0);
         let allowed = allowed.saturating_add(fen / 2) / fen * fen;
@@ -336,6 +345,7 @@ impl Overcharge {
             has_replaced_line,
             band_prices: None,
             basic_charge: None,
+            surcharge: None,
             confirmed_bp: None,
             energy_comparison: None,
             solar: None,

@@ -107,6 +107,8 @@ impl ClosedMonth<'_> {
         overcharge.confirmed_bp = Some(judged.confirmed_bp());
         overcharge.band_prices = self.band_prices(inputs).map(|it| it.prices);
         overcharge.basic_charge = inputs.basic;
+        let lines = self.all.books.utility_lines(self.month);
+        overcharge.surcharge = lines.and_then(|lines| lines.surcharge);
         overcharge.solar = solar.and_then(|it| self.solar_resale(it));
         overcharge.apply(overcharge.limit);
         overcharge
