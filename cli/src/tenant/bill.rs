@@ -89,6 +89,7 @@ pub(crate) fn run(
     if bill.account.is_none() {
         bill.balance = Some(client.balance(participant)?.balance);
     }
+    bill.set_verbose(output.is_verbose());
     output.report(&bill, args.format)
 }
 
@@ -125,7 +126,9 @@ fn offline(
         let next = tr!("choose another --month, or download a newer export");
         missing(args, id, accounts.registry()).with_next(next)
     };
-    output.report(&bill.ok_or_else(none)?, args.format)
+    let mut bill = bill.ok_or_else(none)?;
+    bill.set_verbose(output.is_verbose());
+    output.report(&bill, args.format)
 }
 
 fn missing(args: &InvoiceArgs, participant: ParticipantId, registry: &Registry) -> Failure {

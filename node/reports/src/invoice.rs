@@ -11,6 +11,7 @@ mod legacy;
 mod measure;
 mod meters;
 mod note_share;
+mod previous;
 mod provisional_share;
 #[cfg(test)]
 mod tests;
@@ -54,6 +55,7 @@ pub use explain::{Basis, Breakdown, Line};
 pub use items::Item;
 pub(crate) use items::{band, vat};
 pub use meters::ratio;
+pub use previous::BillChange;
 
 /// A bill with its parties, lines and account balance. Amounts are nano-yuan in whole fen.
 #[derive(Debug, Serialize)]
@@ -130,6 +132,12 @@ pub struct Bill {
     #[serde(skip)]
     payment_options: PaymentOptions,
     log: Extent,
+    /// How it differs from the bill before, once its month is over.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    change: Option<BillChange>,
+    /// Whether its document has the remarks on methods too.
+    #[serde(skip)]
+    is_verbose: bool,
     #[serde(skip)]
     form: Form,
 }
@@ -284,7 +292,12 @@ impl Bill {
             registry.derived_entries().iter().copied().filter(|it| {
                 it.read_at.is_some() && (first.minus(1)..=last).contains(&it.interval)
             });
+        let is_whole = last == last.last_of_month(offset) && !customer.is_landlord;
         let mut bill = Bill {
+            change: is_whole
+                .then(|| BillChange::of(&invoice, customer))
+                .flatten(),
+            is_verbose: false,
             trading,
             footprint: None,
             factor: registry.factor_over((first, last)),
@@ -382,6 +395,21 @@ impl Bill {
         self.formulas.has_default_tariff = has_default_tariff && has(LineKind::GridEnergy);
         self.formulas.has_default_feed_in = has_default_feed_in && has(LineKind::FeedIn);
         self
+    }
+
+    /// Adds the remarks on methods to its document.
+    pub fn set_verbose(&mut self, is_verbose: bool) {
+        self.is_verbose = is_verbose;
+    }
+
+    /// How it differs from the bill of the month before.
+    pub fn change(&self) -> Option<BillChange> {
+        self.change
+    }
+
+    /// Whether it is the landlord's bill to itself.
+    pub fn is_own_use(&self) -> bool {
+        self.is_own_use
     }
 
     /// The billing month.

@@ -380,6 +380,13 @@ impl CheckedBill {
     }
 }
 
+impl CheckedBill {
+    /// See [`Bill::set_verbose`].
+    pub fn set_verbose(&mut self, is_verbose: bool) {
+        self.bill.set_verbose(is_verbose);
+    }
+}
+
 impl Report for CheckedBill {
     fn document(&self) -> Document {
         let mut document = self.bill.document();

@@ -7,9 +7,8 @@ use wattle_formats::bill::{LineKind, Section};
 use wattle_formats::derived::Backdated;
 use wattle_formats::metering::{MeteringChange, MeteringCorrection};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
-use wattle_words::language::{Language, within};
 
-use crate::changes::{is_tariff, sheet_reason};
+use crate::changes::{is_sheet_reason, is_tariff};
 
 /// Whether an entry only moved a reading to the end of its month, or set a tariff's new hours.
 fn is_derived(correction: &MeteringCorrection, registry: &Registry) -> bool {
@@ -160,14 +159,6 @@ fn is_set_by_utility_bill(
             // The month after the last one at the utility's prices returns to the park's own.
             _ => is_tariff(own) && latest.any(|lines| lines.surcharge.is_some()),
         }
-}
-
-/// A tenant's view does not show whether a price preceded its readings, so its reason decides.
-fn is_sheet_reason(reason: &str, month: LocalMonth) -> bool {
-    let languages = [Language::English, Language::Chinese];
-    languages
-        .into_iter()
-        .any(|it| within(it, || sheet_reason(month)) == reason)
 }
 
 fn has(invoice: &Invoice, is_wanted: impl Fn(LineKind) -> bool) -> bool {

@@ -127,6 +127,9 @@ impl Bill {
             document.table(readings);
         }
         document.table(charges(&self.items, tr!("Bill total")));
+        if let Some(change) = self.change {
+            document.table(change.table());
+        }
         let mut figures = Vec::new();
         if self.has_trades() {
             figures = [self.solar_share(), crate::daily::costs(&self.usage())].concat();
@@ -139,7 +142,11 @@ impl Bill {
             self.add_account(&mut document, account);
             self.add_payment_options(&mut document);
         }
-        document.notes(self.remarks());
+        document.notes(if self.is_verbose {
+            self.remarks()
+        } else {
+            self.notes()
+        });
         if self.draft.is_none() {
             document.push(seal());
         }
@@ -260,13 +267,21 @@ impl Bill {
     }
 
     fn add_account(&self, document: &mut Document, account: &AmountDue) {
+        // A balance in the tenant's favor is positive here too, so the bill is deducted from it.
+        let sign = if account.amount_due < 0 { -1 } else { 1 };
+        let signed = |amount: i128| shown::yuan(sign * amount);
         let mut table = Table::of([tr!("Your account"), tr!(">CNY")]);
-        table.row([tr!("Brought forward"), shown::yuan(account.brought_forward)]);
-        add_entries(&mut table, &account.before);
+        table.row([tr!("Brought forward"), signed(account.brought_forward)]);
+        add_entries(&mut table, &account.before, sign);
         if let Some(draft) = self.draft.filter(|draft| draft.earlier != 0) {
-            table.row([tr!("Drafts for earlier months"), shown::yuan(draft.earlier)]);
+            table.row([tr!("Drafts for earlier months"), signed(draft.earlier)]);
         }
-        table.row([tr!("Bill total"), shown::yuan(self.total)]);
+        let own = if sign < 0 {
+            tr!("Less this bill")
+        } else {
+            tr!("Bill total")
+        };
+        table.row([own, signed(self.total)]);
         table.rule();
         let mut label = self.balance_label(account);
         if current_language() == Language::Chinese {
@@ -275,7 +290,7 @@ impl Bill {
                 capitals(account.amount_due.unsigned_abs() / 10_000_000)
             );
         }
-        table.row([label, shown::yuan(account.amount_due)]);
+        table.row([label, signed(account.amount_due)]);
         document.table(table);
         if let Some(due) = account
             .due_date
@@ -295,19 +310,35 @@ impl Bill {
             tr!("Recorded after this bill, and not included above"),
             tr!(">CNY"),
         ]);
-        add_entries(&mut later, &account.after);
+        let sign = if account.outstanding < 0 { -1 } else { 1 };
+        add_entries(&mut later, &account.after, sign);
         if !later.is_empty() {
+            let label = match sign {
+                1 => tr!("Outstanding on all bills to date"),
+                _ => tr!("Balance in your favor to date"),
+            };
             later.rule();
-            later.row([
-                tr!("Outstanding on all bills to date"),
-                shown::yuan(account.outstanding),
-            ]);
+            later.row([label, shown::yuan(account.outstanding.abs())]);
             document.table(later);
         }
     }
 
-    /// Remarks on estimates, corrections and the status of the bill.
+    /// Its notes, and then its details.
     pub fn remarks(&self) -> Vec<String> {
+        [self.notes(), self.details()].concat()
+    }
+
+    /// The remarks on methods, and the calculations that repeat its table.
+    pub fn details(&self) -> Vec<String> {
+        let mut all = [self.repeated_calculations(), self.timing_remarks()].concat();
+        all.extend(crate::trading::remark(&self.usage()).filter(|_| self.has_trades()));
+        all.extend(self.footprint().and_then(|it| it.remark()));
+        all.extend(self.draft.is_none().then(|| self.stage_text()));
+        all
+    }
+
+    /// The remarks that explain an amount or say that it is provisional, and the one on tax.
+    pub fn notes(&self) -> Vec<String> {
         let mut all = [
             self.calculations(),
             self.metering_remarks(),
@@ -344,9 +375,8 @@ impl Bill {
             .iter()
             .find(|it| it.kind == LineKind::ValleyDeduction && it.amount != 0);
         all.extend(deduction.map(|it| tr!("{0}: {1}", line_name(it.kind), it.meaning())));
-        all.extend(crate::trading::remark(&self.usage()).filter(|_| self.has_trades()));
-        all.extend(self.footprint().and_then(|it| it.remark()));
-        all.extend([legend(), self.stage_text()]);
+        all.push(legend());
+        all.extend(self.draft.map(|_| self.stage_text()));
         all
     }
 
@@ -405,7 +435,7 @@ impl Bill {
 }
 
 /// Omits a payment whose reversal is in the same list, and sums the effects of other corrections.
-fn add_entries(table: &mut Table, entries: &[Entry]) {
+fn add_entries(table: &mut Table, entries: &[Entry], sign: i128) {
     let pairs = entries.iter().filter_map(|entry| match &entry.kind {
         EntryKind::Payment(it) => Some([it.reverses?, entry.leaf]),
         _ => None,
@@ -417,11 +447,14 @@ fn add_entries(table: &mut Table, entries: &[Entry]) {
     let valid = entries.iter().filter(|entry| !void.contains(&entry.leaf));
     let (side_effects, own): (Vec<_>, Vec<_>) = valid.partition(|it| it.is_side_effect());
     for entry in own {
-        table.row([entry.label(), shown::yuan(entry.amount)]);
+        table.row([entry.label(), shown::yuan(sign * entry.amount)]);
     }
     if !side_effects.is_empty() {
-        let amount = side_effects.iter().map(|it| it.amount).sum();
-        table.row([tr!("Effect of neighbors' corrections"), shown::yuan(amount)]);
+        let amount = side_effects.iter().map(|it| it.amount).sum::<i128>();
+        table.row([
+            tr!("Effect of neighbors' corrections"),
+            shown::yuan(sign * amount),
+        ]);
     }
 }
 

@@ -71,8 +71,7 @@ impl Bill {
         inputs
     }
 
-    /// One sentence for each average price, each share of a charge, the loss uplift and the cap
-    /// refund.
+    /// The calculations that the table does not show, and what is still provisional.
     pub(super) fn calculations(&self) -> Vec<String> {
         let mut all = Vec::from_iter(
             self.formulas
@@ -81,21 +80,8 @@ impl Bill {
                 .map(|it| average_sentence(it.as_ref())),
         );
         all.extend(self.demand_deductions());
-        if let Some((shared, grid)) = self.formulas.share {
-            all.extend(
-                self.formulas
-                    .balance
-                    .as_ref()
-                    .and_then(shared_energy::balance_sentence),
-            );
-            all.push(shared_energy::rate_formula(&shared));
-            all.push(tr!(
-                "Your share: {0} from the grid × {1} = {2}, at the prices of your grid energy.",
-                shown::energy(grid),
-                shown::percent(i128::from(shared.rate_bp())),
-                shown::energy(shared.share_of(grid))
-            ));
-        }
+        let share = self.formulas.share;
+        all.extend(share.map(|(shared, _)| shared_energy::rate_formula(&shared)));
         if self.formulas.awaits_prices {
             all.push(tr!(
                 "The tariff's prices are provisional. The utility's bill sets them after the \
@@ -124,27 +110,54 @@ impl Bill {
                 .as_ref()
                 .map(ProvisionalShare::sentence),
         );
+
+        if let Some((shared, grid)) = self.formulas.share {
+            let balance = self.formulas.balance.as_ref();
+            all.extend(balance.and_then(shared_energy::balance_sentence));
+            all.push(tr!(
+                "Your share: {0} from the grid × {1} = {2}, at the prices of your grid energy.",
+                shown::energy(grid),
+                shown::percent(i128::from(shared.rate_bp())),
+                shown::energy(shared.share_of(grid))
+            ));
+        }
+
+        // The cap refund's formula gives a positive amount, although its line is a credit.
+        for item in self
+            .items
+            .iter()
+            .filter(|item| item.kind == LineKind::CapRefund)
+        {
+            if let Some(formula) = self.cap_refund(item.amount) {
+                let amount = shown::money(-item.amount);
+                all.extend([
+                    tr!("{0}: {1} = {2}.", item.label(), formula, amount),
+                    cap_legend(),
+                ]);
+            }
+        }
+        all
+    }
+
+    /// The table's shares of charges as sentences.
+    pub(super) fn repeated_calculations(&self) -> Vec<String> {
+        let mut all = Vec::new();
         for line in self.explained_lines() {
-            let (formula, legend) = match line.item.kind {
-                LineKind::Losses if self.provisional_share.is_some_and(|it| it.is_added()) => {
-                    continue;
-                }
-                LineKind::Losses
-                | LineKind::Capacity
-                | LineKind::PowerFactor
-                | LineKind::Overrun => (line.formula, None),
-                LineKind::CapRefund => match self.cap_refund(line.item.amount) {
-                    Some(formula) => (formula, Some(cap_legend())),
-                    None => (line.formula, None),
-                },
-                _ => continue,
+            let is_share = match line.item.kind {
+                LineKind::Losses => !self.provisional_share.is_some_and(|share| share.is_added()),
+                LineKind::CapRefund => self.cap_refund(line.item.amount).is_none(),
+                LineKind::Capacity | LineKind::PowerFactor | LineKind::Overrun => true,
+                _ => false,
             };
-            // The cap refund's formula gives a positive amount, although its line is a credit.
-            let amount = line.item.amount * if legend.is_some() { -1 } else { 1 };
-            let name = line.item.label();
-            let amount = shown::money(amount);
-            all.push(tr!("{0}: {1} = {2}.", name, formula, amount));
-            all.extend(legend);
+            if is_share {
+                let amount = shown::money(line.item.amount);
+                all.push(tr!(
+                    "{0}: {1} = {2}.",
+                    line.item.label(),
+                    line.formula,
+                    amount
+                ));
+            }
         }
         all
     }

@@ -221,29 +221,56 @@ impl Bill {
         self.meters().filter(is_deducted).map(sentence).collect()
     }
 
-    /// How the energy and demand were determined.
-    pub(super) fn metering_remarks(&self) -> Vec<String> {
-        let mut remarks = Vec::new();
-        for meter in self
-            .meters()
+    fn estimated_meters(&self) -> impl Iterator<Item = &BilledMeter> {
+        self.meters()
             .filter(|meter| meter.estimated > 0 && !meter.is_deducted)
-        {
-            let number = self.meter_number(meter.meter);
+    }
+
+    /// The meters whose hours of use are estimated. Time-of-use registers measure them as far as
+    /// the prices depend on them.
+    fn untimed_meters(&self) -> impl Iterator<Item = &BilledMeter> {
+        self.estimated_meters().filter(|meter| {
+            let mut ends = meter.opening.iter().chain(&meter.closing);
+            !meter.is_read_at_ends() || ends.any(|read| read.bands.is_none())
+        })
+    }
+
+    /// Whether some meter's hours of use are only estimated.
+    pub fn has_estimated_hours(&self) -> bool {
+        self.untimed_meters().next().is_some()
+    }
+
+    /// How the hours of use were estimated.
+    pub(super) fn timing_remarks(&self) -> Vec<String> {
+        let remark = |meter: &BilledMeter| {
             let length = match meter.estimated {
                 short @ ..=96 => tr!("{} hours", shown::fixed(short * 25, 2)),
                 long => tr!("{} days", days(long)),
             };
-            // Time-of-use registers measure the timing as far as the prices depend on it.
-            let mut ends = meter.opening.iter().chain(&meter.closing);
-            if !meter.is_read_at_ends() || ends.any(|it| it.bands.is_none()) {
-                remarks.push(tr!(
-                    "Meter {0} has no interval data for {1}. The timing of that energy is \
-                     estimated from recent usage, or else from the {2} profile.",
-                    number,
-                    length,
-                    profile(meter)
-                ));
-            }
+            tr!(
+                "Meter {0} has no interval data for {1}. The timing of that energy is \
+                 estimated from recent usage, or else from the {2} profile.",
+                self.meter_number(meter.meter),
+                length,
+                profile(meter)
+            )
+        };
+        self.untimed_meters().map(remark).collect()
+    }
+
+    /// How the energy and demand were determined.
+    pub(super) fn metering_remarks(&self) -> Vec<String> {
+        let mut remarks = Vec::new();
+        let prices = self
+            .items
+            .iter()
+            .filter(|item| item.kind == LineKind::GridEnergy);
+        if self.has_estimated_hours() && prices.count() > 1 {
+            remarks.push(tr!("The split of the kWh between the prices is estimated."));
+        }
+
+        for meter in self.estimated_meters() {
+            let number = self.meter_number(meter.meter);
             if meter.closing.is_none_or(|read| read.interval < meter.last) {
                 remarks.push(tr!(
                     "Meter {} was not read at the end of the period. A later bill corrects \

@@ -1,0 +1,159 @@
+//! How a bill differs from the one before it, in parts that add up.
+
+use serde::Serialize;
+use tr::tr;
+use wattle_client::api::Invoice;
+use wattle_formats::bill::{LineKind, Section};
+use wattle_formats::books::{average_price, narrow};
+use wattle_market::interval::LocalMonth;
+use wattle_market::units::Price;
+use wattle_words::shown;
+use wattle_words::table::Table;
+
+use crate::account::{Customer, fen};
+
+/// A bill against that of the month before. Amounts are nano-yuan in whole fen.
+#[derive(Debug, Clone, Copy, Serialize)]
+#[non_exhaustive]
+pub struct BillChange {
+    /// The month before.
+    pub previous_month: LocalMonth,
+    /// Its total.
+    pub previous_total: i128,
+    /// This bill's total less that one. It is the sum of the four parts below.
+    pub total: i128,
+    /// The change in the energy bought, at the previous average price.
+    pub from_energy: i128,
+    /// The change in the average price, for this month's energy.
+    pub from_prices: i128,
+    /// The change in the charges that do not depend on kWh.
+    pub from_other_charges: i128,
+    /// The change in what was sold.
+    pub from_sales: i128,
+    /// The change in the energy bought, in watt-hours.
+    pub energy: i128,
+    /// The previous and the current average price of that energy; null without any.
+    pub prices: [Option<Price>; 2],
+}
+
+/// The sums of one bill.
+#[derive(Default)]
+struct Sums {
+    energy: i128,
+    energy_charges: i128,
+    other_charges: i128,
+    sales: i128,
+}
+
+impl BillChange {
+    /// `None` unless the month before has an itemized bill too.
+    pub fn of(invoice: &Invoice, customer: &Customer) -> Option<BillChange> {
+        let previous_month = LocalMonth(invoice.month.0.checked_sub(1)?);
+        let mut issued = customer.invoices.invoices.iter();
+        let before = Sums::of(issued.find(|earlier| earlier.month == previous_month)?)?;
+        let now = Sums::of(invoice)?;
+
+        let prices = [before.price(), now.price()];
+        let energy = now.energy - before.energy;
+        let from_energy = fen(energy * prices[0].or(prices[1]).map_or(0, |price| price.0.into()));
+        Some(BillChange {
+            previous_month,
+            previous_total: before.total(),
+            total: now.total() - before.total(),
+            from_energy,
+            from_prices: now.energy_charges - before.energy_charges - from_energy,
+            from_other_charges: now.other_charges - before.other_charges,
+            from_sales: now.sales - before.sales,
+            energy,
+            prices,
+        })
+    }
+
+    /// The difference between the totals, in words.
+    pub fn headline(&self) -> String {
+        let amount = shown::money(self.total.abs());
+        let month = self.previous_month;
+        match self.total {
+            ..0 => tr!("{0} less than in {1}", amount, month),
+            0 => tr!("The same as in {}", month),
+            1.. => tr!("{0} more than in {1}", amount, month),
+        }
+    }
+
+    /// The parts that changed, each with its amount. `has_prices` adds the prices to the labels.
+    pub fn parts(&self, has_prices: bool) -> Vec<(String, String)> {
+        let kwh = shown::kwh(self.energy.abs());
+        let kwh = kwh.trim_end_matches('0').trim_end_matches('.');
+        let mut energy = match self.energy {
+            ..0 => tr!("{} kWh less", kwh),
+            _ => tr!("{} kWh more", kwh),
+        };
+        let mut prices = tr!("Prices and hours");
+        if has_prices && let Some(before) = self.prices[0].or(self.prices[1]) {
+            let now = self.prices[1].unwrap_or(before);
+            energy = format!("{energy} × {}", shown::price(before));
+            prices = tr!(
+                "{0}: {1} → {2}",
+                prices,
+                shown::price(before),
+                shown::unit_price(now)
+            );
+        }
+
+        let parts = [
+            (energy, self.from_energy),
+            (prices, self.from_prices),
+            (
+                tr!("Capacity, fees and other charges"),
+                self.from_other_charges,
+            ),
+            (tr!("Sales"), self.from_sales),
+        ];
+        let changed = parts.into_iter().filter(|(_, amount)| *amount != 0);
+        changed
+            .map(|(label, amount)| (label, signed(amount)))
+            .collect()
+    }
+
+    /// The way from the previous total to this one.
+    pub(super) fn table(&self) -> Table {
+        let mut table = Table::of([self.headline(), tr!(">CNY")]);
+        table.row([tr!("Previous bill"), shown::yuan(self.previous_total)]);
+        self.parts(true)
+            .into_iter()
+            .for_each(|(label, amount)| table.row([label, amount]));
+        table
+    }
+}
+
+impl Sums {
+    fn of(invoice: &Invoice) -> Option<Sums> {
+        let mut sums = Sums::default();
+        for line in &invoice.billing.as_ref()?.bill.lines {
+            let amount = i128::from(line.amount.0);
+            match line.kind {
+                LineKind::Wheeling | LineKind::Losses => sums.energy_charges += amount,
+                kind if kind <= LineKind::TrueUp => {
+                    sums.energy += i128::from(line.energy.0);
+                    sums.energy_charges += amount;
+                }
+                kind if kind.section() == Section::Sales => sums.sales += amount,
+                _ => sums.other_charges += amount,
+            }
+        }
+        Some(sums)
+    }
+
+    fn total(&self) -> i128 {
+        self.energy_charges + self.other_charges + self.sales
+    }
+
+    fn price(&self) -> Option<Price> {
+        average_price(self.energy_charges, self.energy).map(|price| Price(narrow(price)))
+    }
+}
+
+fn signed(amount: i128) -> String {
+    let sign = if amount > 0 { "+" } else { "" };
+    format!("{sign}{}", shown::yuan(amount))
+}
