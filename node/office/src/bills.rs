@@ -9,6 +9,9 @@ use wattle_market::interval::LocalMonth;
 use wattle_market::invoice::round_to_fen;
 use wattle_market::units::Money;
 use wattle_reports::account::{Customer, bill_number};
+use wattle_reports::trading::has_sellers;
+
+use crate::Park;
 
 /// The bills of one month. Amounts are nano-yuan in whole fen.
 #[derive(Debug)]
@@ -79,6 +82,18 @@ impl BillList {
             credited: tenants().map(|row| -row.total.min(0)).sum(),
             rows,
         }
+    }
+
+    /// Leaves out the landlord's bill to itself, unless the park has a market in which it trades.
+    #[must_use]
+    pub fn for_office(mut self, customers: &[Customer], park: Park<'_>) -> BillList {
+        let landlord = customers.iter().find(|customer| customer.is_landlord);
+        if let Some(landlord) = landlord
+            && !has_sellers(park.registry, park.now)
+        {
+            self.rows.retain(|row| row.participant != landlord.id);
+        }
+        self
     }
 }
 

@@ -4,7 +4,7 @@ use tr::tr;
 use wattle_client::api::{Day, Invoice, RegisteredPoint, Registry, TradingEffects};
 use wattle_formats::bill::{Bill, LineKind};
 use wattle_formats::books::{LineAmount, narrow};
-use wattle_formats::registration::{MeterKind, ParticipantId};
+use wattle_formats::registration::{Meter, MeterKind, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, Price};
 use wattle_words::shown;
@@ -131,15 +131,51 @@ pub fn assess(
     }
 }
 
+/// Whether anybody can sell to a tenant. The landlord's hand-read plants cannot, until they join
+/// the surplus pool.
+pub fn has_sellers(registry: &Registry, at: DeliveryInterval) -> bool {
+    let landlord = registry
+        .month_terms
+        .last()
+        .map(|row| row.terms.residue_owner);
+    let sells = |meter: &Meter| {
+        let mut installed = registry.billing.iter().flat_map(|billing| &billing.meters);
+        let installed = installed.find(|installed| installed.meter == meter.id);
+        let id = installed
+            .and_then(|own| own.point(at))
+            .unwrap_or(meter.point);
+        let is_hand_read = installed.is_some_and(|own| own.setup(at.max(meter.from)).periodic);
+        registry.points.iter().any(|row| {
+            let is_outside = is_hand_read && !row.enrolled && row.scheduled.is_none();
+            row.point.id == id && !(Some(row.point.participant) == landlord && is_outside)
+        })
+    };
+
+    // A tenant's plant can be registered before its meter.
+    let is_tenants_plant = |row: &RegisteredPoint| {
+        row.point.generation_w > 0 && Some(row.point.participant) != landlord
+    };
+    let mut plants = registry
+        .meters
+        .iter()
+        .filter(|meter| can_deliver(meter.kind));
+    registry.points.iter().any(is_tenants_plant) || plants.any(sells)
+}
+
+fn can_deliver(kind: MeterKind) -> bool {
+    matches!(
+        kind,
+        MeterKind::Generation | MeterKind::Export | MeterKind::Discharge
+    )
+}
+
 /// Whether the surplus pool has a neighbor with whom a point could trade, because one of the two
 /// can sell.
 pub fn has_counterparty(own: &RegisteredPoint, at: DeliveryInterval, registry: &Registry) -> bool {
-    let plants = registry.meters.iter().filter(|it| {
-        matches!(
-            it.kind,
-            MeterKind::Generation | MeterKind::Export | MeterKind::Discharge
-        )
-    });
+    let plants = registry
+        .meters
+        .iter()
+        .filter(|meter| can_deliver(meter.kind));
     let installed = || registry.billing.iter().flat_map(|it| &it.meters);
     let sellers = Vec::from_iter(plants.map(|plant| {
         let current = installed().find(|it| it.meter == plant.id);

@@ -5,6 +5,8 @@ use std::ops::Add;
 use tr::tr;
 use wattle_client::api::GreenPark;
 use wattle_formats::books::{Observed, ParkFigures, Reconciliation, SolarFlows};
+use wattle_formats::record::BasicCharge;
+use wattle_formats::registration::ParticipantId;
 use wattle_formats::yearly::Purchases;
 use wattle_market::green::ParkUse;
 use wattle_market::interval::LocalMonth;
@@ -50,6 +52,30 @@ pub struct YearMonth {
     pub margin: Option<i128>,
     /// Whether that lacks the utility's payment for exports, and so is only a minimum.
     pub lacks_export_payment: bool,
+    /// What the landlord's plants earned in a closed month, if their energy and its prices are known.
+    pub roof: Option<i128>,
+}
+
+/// The energy that the park used saves the utility's charges per kWh, but not its basic charge. The
+/// rest earns the feed-in price.
+fn roof_earnings(closed: &Reconciliation, landlord: ParticipantId) -> Option<i128> {
+    let solar = closed.solar.as_ref()?;
+    let verdict = closed.overcharge.as_ref()?;
+    let imported = i128::from(closed.utility_bill.as_ref()?.imported.0);
+    let basic = verdict.basic_charge.map_or(0, BasicCharge::amount);
+    let saved = i128::from(verdict.utility_price?.0) - basic.checked_div(imported)?;
+
+    let plants = solar
+        .plants
+        .iter()
+        .filter(|plant| plant.participant == landlord);
+    let mut earnings = plants.map(|plant| {
+        let generated = i128::from(plant.energy.generated.value()?.0);
+        let exported = i128::from(plant.energy.exported.value()?.0);
+        let feed_in = i128::from(plant.feed_in.or(solar.feed_in)?.0);
+        Some((generated - exported) * saved + exported * feed_in)
+    });
+    earnings.try_fold(0, |sum, earned| Some(sum + earned?))
 }
 
 impl YearMonth {
@@ -67,6 +93,7 @@ impl YearMonth {
             utility: None,
             margin: None,
             lacks_export_payment: false,
+            roof: None,
         }
     }
 
@@ -110,6 +137,17 @@ impl Year {
             own.utility = closed.utility_bill.as_ref().map(|it| it.amount.0.into());
             own.margin = money.kept().map(|it| it.0.into());
             own.lacks_export_payment = money.lacks_export_payment;
+        }
+    }
+
+    /// Adds what the landlord's plants earned in a closed month.
+    pub fn add_roof(&mut self, closed: &Reconciliation, landlord: ParticipantId) {
+        for own in self
+            .months
+            .iter_mut()
+            .filter(|own| own.month == closed.month)
+        {
+            own.roof = roof_earnings(closed, landlord);
         }
     }
 

@@ -88,6 +88,12 @@ impl Flows {
         }
     }
 
+    /// Counts what the points exchanged as the park's own supply, which is billed as grid energy.
+    pub fn leave_market(&mut self) {
+        self.grid.0 += self.from_neighbors.0 - self.to_neighbors.0;
+        (self.from_neighbors, self.to_neighbors) = (WattHours::ZERO, WattHours::ZERO);
+    }
+
     pub(crate) fn trading(self, from_neighbors: WattHours, to_neighbors: WattHours) -> Flows {
         Flows {
             from_neighbors,

@@ -2,6 +2,7 @@
 
 use wattle_formats::bill::Bill;
 use wattle_formats::books::{Observed, ParkFigures, Restatement, SolarAccount, SolarFlows, narrow};
+use wattle_formats::registration::ParticipantId;
 use wattle_market::units::WattHours;
 
 use super::disclosure::publishable;
@@ -27,6 +28,17 @@ impl MonthFlows {
         account: &SolarAccount,
         bills: &[Bill],
         changes: &[Restatement],
+    ) -> MonthFlows {
+        MonthFlows::with_landlord(figures, account, bills, changes, None)
+    }
+
+    /// The same if the landlord is known, whose own meters reveal no tenant.
+    pub fn with_landlord(
+        figures: &ParkFigures,
+        account: &SolarAccount,
+        bills: &[Bill],
+        changes: &[Restatement],
+        landlord: Option<ParticipantId>,
     ) -> MonthFlows {
         let mut tenants = Vec::new();
         let mut needs = Vec::new();
@@ -75,10 +87,25 @@ impl MonthFlows {
             ..ParkTotals::default()
         };
 
-        let rows = tenants
-            .iter()
-            .map(|it| [it.used.0, it.solar.0, it.to_neighbors.0]);
-        let [used, solar, shared] = publishable(&Vec::from_iter(rows));
+        // The landlord's row can hide a tenant's, and needs no hiding itself. What the landlord
+        // supplies is the tenants' use.
+        let rows = Vec::from_iter(
+            tenants
+                .iter()
+                .map(|it| [it.used.0, it.solar.0, it.to_neighbors.0]),
+        );
+        let without_landlord = bills.iter().zip(&rows).map(|(bill, row)| {
+            if Some(bill.participant) == landlord {
+                [0, 0, row[2]]
+            } else {
+                *row
+            }
+        });
+        let [used, solar, shared] = [Vec::from_iter(without_landlord), rows]
+            .map(|rows| publishable(&rows))
+            .into_iter()
+            .max_by_key(|columns| columns.iter().filter(|is_public| **is_public).count())
+            .unwrap_or_default();
         let public = ParkTotals {
             solar: all.solar.filter(|_| solar),
             grid: all.grid.filter(|_| used && solar),

@@ -58,7 +58,7 @@ pub(super) fn energy(energy: &EnergyBalance) -> Table {
     for (label, value) in [
         (tr!("· generation"), energy.generated),
         (
-            tr!("· exports credited to tenants"),
+            tr!("· surplus that the plants fed in"),
             energy.credited_exports,
         ),
     ] {
