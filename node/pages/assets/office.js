@@ -61,16 +61,35 @@ async function fragmentOf(target, body) {
       return { key: `layout:${upload}:${header}`, sheets };
     }
 
+    const query = new URLSearchParams(location.search);
+    /** The answers with which the draft's page has sent the user here. */
+    const offered = [...query].filter(([name]) => name.startsWith("as:"));
+    /** @type {string[][] | undefined} The answers with which the month's sheet was recorded. */
+    let earlier;
+
+    /** Shows the sheet that was last recorded, if it is that of the month which the page names. */
+    async function reopenSheet() {
+      const sheet = await stored((store) => store.get("sheet"));
+      if (sheet?.month !== query.get("again")) return;
+      ({ content, answers: earlier } = sheet);
+      submitForm(picker);
+    }
+    if (query.has("again")) reopenSheet().catch(() => {});
+
     /** A new file starts with the answers that were confirmed for its header row. */
     async function firstPreview() {
+      if (earlier) {
+        const kept = earlier.map(([name, value]) => [name.replace(/^as:/, "kept:as"), value]);
+        return fetchPreview([...kept, ...offered]);
+      }
       const plain = await fetchPreview();
       const { key, sheets } = layoutOf(plain);
       const hasSameSheets = localStorage.getItem(`${key}:sheets`) === sheets;
       const saved = (localStorage.getItem(key) ?? "")
         .split("\n")
         .filter((option) => option && (hasSameSheets || !option.startsWith("sheet=")));
-      if (saved.length === 0) return plain;
-      return fetchPreview(saved.map((option, index) => [`kept:${index}`, option]));
+      if (saved.length + offered.length === 0) return plain;
+      return fetchPreview([...saved.map((option, index) => [`kept:${index}`, option]), ...offered]);
     }
 
     /** A layout is confirmed once. After that, its grid opens only for a question or a change. */
@@ -92,6 +111,13 @@ async function fragmentOf(target, body) {
       if (sheets) localStorage.setItem(`${key}:sheets`, sheets);
     }
 
+    /** @param {string[][]} saved The answers until the first preview has its own. */
+    function answersOr(saved) {
+      const form = preview.querySelector("form[data-answers]");
+      const fields = form instanceof HTMLFormElement ? [...new FormData(form)] : saved;
+      return fields.map(([name, value]) => [name, `${value}`]).filter(([, text]) => text);
+    }
+
     /** @param {string[][]} [saved] */
     async function fetchPreview(saved = []) {
       const file = input.files?.[0];
@@ -99,10 +125,7 @@ async function fragmentOf(target, body) {
         throw new Problem({ name: "upload_too_large", detail: tooLarge });
       }
       content ??= await file?.arrayBuffer();
-      const form = preview.querySelector("form[data-answers]");
-      const fields = form instanceof HTMLFormElement ? [...new FormData(form)] : saved;
-      const answers = fields.map(([name, value]) => [name, `${value}`]).filter(([, text]) => text);
-      const body = new Blob([`${new URLSearchParams(answers)}\n`, content ?? ""]);
+      const body = new Blob([`${new URLSearchParams(answersOr(saved))}\n`, content ?? ""]);
       const target = `${upload}?lang=${document.documentElement.lang}`;
       return fetchFragment(target, body);
     }
@@ -134,7 +157,10 @@ async function fragmentOf(target, body) {
         if (current instanceof HTMLFormElement && current.dataset.sign === actions) {
           rememberLayout();
           const { continues, month, amounts } = preview.querySelector("section")?.dataset ?? {};
-          if (amounts) localStorage.setItem(`sheet:${month}`, amounts);
+          if (amounts) {
+            localStorage.setItem(`sheet:${month}`, amounts);
+            await stored((store) => store.put({ month, content, answers: answersOr([]) }, "sheet"));
+          }
           // A billing sheet's readings follow its new rows.
           return signForm(form, current, continues === "" ? () => submitForm(picker) : leave);
         }
@@ -145,7 +171,7 @@ async function fragmentOf(target, body) {
 
     // Clearing the input lets the user choose the same file again after correcting it.
     const reset = () => {
-      content = undefined;
+      content = earlier = undefined;
       hasChangedGrid = false;
       preview.replaceChildren();
       document.querySelector("[data-saved]")?.remove();
@@ -193,6 +219,11 @@ async function fragmentOf(target, body) {
     try {
       const query = `month=${month}&lang=${document.documentElement.lang}`;
       place.replaceChildren(await fragmentOf(`/office/draft/comparison?${query}`, amounts));
+      for (const cell of document.querySelectorAll("[data-sheet]")) {
+        const stated = place.querySelector(`data[value="${cell.getAttribute("data-sheet")}"]`);
+        if (stated) cell.textContent = stated.textContent;
+        cell.toggleAttribute("hidden", !place.querySelector("data"));
+      }
       button?.before(place.querySelector("template")?.content ?? "");
       button?.toggleAttribute("disabled", false);
     } catch (error) {

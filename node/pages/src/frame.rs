@@ -64,6 +64,15 @@ pub fn page(frame: &Frame<'_>, content: &Content) -> String {
 
 /// Renders a page.
 pub fn page_for(viewer: Viewer, frame: &Frame<'_>, content: &Content) -> String {
+    render(viewer, frame, content, true)
+}
+
+/// The same in a park without sellers, whose navigation does not lead to the market.
+pub fn page_without_market(viewer: Viewer, frame: &Frame<'_>, content: &Content) -> String {
+    render(viewer, frame, content, false)
+}
+
+fn render(viewer: Viewer, frame: &Frame<'_>, content: &Content, has_market: bool) -> String {
     let (name, code) = match current_language() {
         Language::English => ("中文", "zh-CN"),
         Language::Chinese => ("English", "en"),
@@ -91,7 +100,9 @@ pub fn page_for(viewer: Viewer, frame: &Frame<'_>, content: &Content) -> String 
                         img src=(ICON.address()) alt="" width="28" height="28";
                         bdi { (park) }
                     }
-                    nav.tabs aria-label=(tr!("Navigation")) { (tabs(viewer, frame.part, path)) }
+                    nav.tabs aria-label=(tr!("Navigation")) {
+                        (tabs(viewer, frame.part, path, has_market))
+                    }
                     div.tools {
                         a href=(frame.other_language) lang=(code) hreflang=(code) { (name) }
                         @if let Some(reader) = frame.reader { (menu(viewer, reader)) }
@@ -140,7 +151,7 @@ fn link(address: &str, symbol: Icon, name: &str, is_current: bool) -> Markup {
     html! { a href=(address) aria-current=[is_current.then_some("page")] { (icon(symbol)) (name) } }
 }
 
-fn tabs(viewer: Viewer, part: Part, path: &str) -> Markup {
+fn tabs(viewer: Viewer, part: Part, path: &str, has_market: bool) -> Markup {
     let mut segments = path
         .strip_prefix("/participants/")
         .unwrap_or_default()
@@ -171,7 +182,9 @@ fn tabs(viewer: Viewer, part: Part, path: &str) -> Markup {
                 ("bills", Icon::Bill, tr!("Bills")),
             ] {
                 @let address = format!("/participants/{tenant}/{page}");
-                (link(address.trim_end_matches('/'), symbol, &name, current == Some(page)))
+                @if has_market || page != "trade" {
+                    (link(address.trim_end_matches('/'), symbol, &name, current == Some(page)))
+                }
             }
         } @else {
             (link("/", Icon::Park, &tr!("Park"), part == Part::Park))

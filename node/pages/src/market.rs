@@ -194,6 +194,35 @@ fn spans(prices: &[Option<Price>], wanted: Option<Price>) -> Vec<(usize, usize)>
     spans
 }
 
+/// When a day's retail prices are lowest and highest, as labeled values. A day with one price has
+/// only that.
+pub(crate) fn cheapest_hours(day: &[Option<Price>]) -> Vec<(String, String)> {
+    let known = || day.iter().flatten().copied();
+    let Some((low, high)) = known().min().zip(known().max()) else {
+        return Vec::new();
+    };
+    if low == high {
+        return vec![(tr!("Your price all day"), shown::unit_price(low))];
+    }
+
+    let time = |quarter: usize| format!("{:02}:{:02}", quarter / 4, quarter % 4 * 15);
+    let hours = |price| {
+        let spans = spans(day, Some(price)).into_iter();
+        let texts = spans.map(|(begin, end)| format!("{}–{}", time(begin), time(end)));
+        Vec::from_iter(texts).join(&tr!(", "))
+    };
+    vec![
+        (
+            tr!("Cheapest today: {}", hours(low)),
+            shown::unit_price(low),
+        ),
+        (
+            tr!("Most expensive: {}", hours(high)),
+            shown::unit_price(high),
+        ),
+    ]
+}
+
 /// The prices of the next 24 hours.
 pub fn outlook(next_day: &NextDayPrices, utc_offset_minutes: i16) -> Markup {
     let time = |place: usize| {
@@ -241,29 +270,36 @@ pub fn prices(day: &DayPrices) -> Markup {
         }
         values
     };
+    let chart = retail_chart(tr!("Today's retail, auction and surplus pool prices"), day)
+        .with(Series::steps(
+            "storage",
+            tr!("surplus pool"),
+            of(|one| one.pool_price),
+        ))
+        .with(Series::steps(
+            "park",
+            tr!("auction price"),
+            of(|one| one.price),
+        ));
+    todays_card(chart, day)
+}
+
+/// Today's retail price alone, for a park without a market.
+pub(crate) fn retail_prices(day: &DayPrices) -> Markup {
+    todays_card(retail_chart(tr!("Today's prices"), day), day)
+}
+
+fn retail_chart(label: String, day: &DayPrices) -> Plot {
     // Every local day has the same times as the first day in UTC.
     let slots = Slot::intervals(DeliveryInterval(0), day.grid.len(), 0);
-    let chart = Plot::new(
-        tr!("Today's retail, auction and surplus pool prices"),
-        Unit::Price,
-        slots,
-    )
-    .with(price_series("grid", tr!("retail price"), &day.grid))
-    .with(Series::steps(
-        "storage",
-        tr!("surplus pool"),
-        of(|one| one.pool_price),
-    ))
-    .with(Series::steps(
-        "park",
-        tr!("auction price"),
-        of(|one| one.price),
-    ))
-    .now(day.begun);
+    Plot::new(label, Unit::Price, slots).with(price_series("grid", tr!("retail price"), &day.grid))
+}
+
+fn todays_card(chart: Plot, day: &DayPrices) -> Markup {
     html! {
         section {
             h2 { (tr!("Today's prices")) }
-            (chart.draw())
+            (chart.now(day.begun).draw())
             @if day.is_estimate {
                 p.soft { (tr!("Grid prices are estimates because they follow the spot price, \
                      which is published after delivery.")) }

@@ -15,13 +15,14 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::point::BuildingId;
 use wattle_market::units::WattHours;
 use wattle_reports::park::flows::{FlowPeriod, ParkFlows, ParkTotals};
-use wattle_reports::park::{ParkDay, Ratio};
+use wattle_reports::park::{Audience, ParkDay, Ratio};
+use wattle_reports::trading::has_sellers;
 use wattle_reports::year::Year;
 use wattle_words::{moment, shown};
 
 use crate::assets::{PARK_SCRIPT, PARK_STYLE};
 use crate::frame::Content;
-use crate::market::{Auction, DayPrices, prices};
+use crate::market::{Auction, DayPrices, prices, retail_prices};
 use crate::notice::dated;
 use crate::observed::co2_stat;
 use crate::ui::heading;
@@ -168,11 +169,15 @@ impl<'a> Overview<'a> {
             (tr!("Park time: {}", moment::minute_text(status.park_time_ms, offset)))
             @if status.speed() > 1 { " " (tr!("(running at {}× speed)", status.speed())) }
         } };
-        let purpose =
-            tr!("Tenants sell spare solar power to their neighbors, on one signed ledger.");
+        let has_market = self.has_market();
+        let today = if has_market {
+            prices(&park.prices)
+        } else {
+            retail_prices(&park.prices)
+        };
         let body = html! {
-            (heading(&tr!("Park overview"), &purpose, clock))
-            (picture::picture(self))
+            (heading(&tr!("Park overview"), &self.purpose(has_market), clock))
+            (picture::picture(self, has_market))
             @if let Some(year) = self.months { (zero_carbon::card(year, emissions(year))) }
             @if self.is_unmeasured() {
                 @if let Some(flows) = &self.flows {
@@ -183,17 +188,42 @@ impl<'a> Overview<'a> {
                 p.soft.disclosure {
                     (tr!("No meter has reported today, so today's energy is not known."))
                 }
-                (prices(&park.prices))
+                (today)
             } @else {
                 h2 { (energy::period(day, park.prices.first, offset)) }
-                (energy::figures(day))
-                div.cards { (energy::chart(day, offset)) (prices(&park.prices)) }
+                (energy::figures(day, has_market))
+                div.cards { (energy::chart(day, offset)) (today) }
             }
             @if let Some(ratios) = self.year {
                 (direct_connection::targets(ratios, self.months))
             }
         };
         dated(body, park.stale_since, status.park_time_ms, offset)
+    }
+
+    fn has_market(&self) -> bool {
+        let now = DeliveryInterval::containing(self.park.status.park_time_ms);
+        has_sellers(&self.park.registry, now)
+    }
+
+    fn purpose(&self, has_market: bool) -> String {
+        let has_roof = self
+            .park
+            .registry
+            .points
+            .iter()
+            .any(|row| row.point.generation_w > 0);
+        if has_market {
+            tr!("Tenants sell spare solar power to their neighbors, on one signed ledger.")
+        } else if has_roof && self.day.audience == Audience::Office {
+            tr!(
+                "To let tenants share the roof's power, read the main meter's export register each \
+                 month, and enroll the tenants and the roof in the surplus pool. The guide to \
+                 moving in has the two commands."
+            )
+        } else {
+            tr!("The park's readings and bills are on one signed ledger.")
+        }
     }
 
     /// Whether the day is settled on estimates alone.

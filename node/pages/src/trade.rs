@@ -33,6 +33,7 @@ use wattle_office::{FetchedRecords, Park, directory};
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::contracts::comparison::Estimate;
 use wattle_reports::labels::building_name;
+use wattle_reports::trading::has_sellers;
 
 use crate::assets::FORMS;
 use crate::frame::Content;
@@ -134,12 +135,22 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
     for (later, price) in (0..).zip(&mut ahead.grid) {
         *price = account.retail(id, ahead.first.plus(later));
     }
+    let now = DeliveryInterval::containing(account.now.time);
+    let has_business = !account.contracts.is_empty() || !account.orders.is_empty();
+    if !has_business && !has_sellers(&account.registry, now) {
+        let text = tr!("Nobody in this park sells power, so there is nothing to trade.");
+        let body = html! {
+            (heading(&title, "", html! {}))
+            section #no-market { (empty(Icon::Trade, &text)) }
+        };
+        return Content { title, body };
+    }
+
     let funds = account
         .summary
         .as_ref()
         .map(AccountSummary::order_funds)
         .unwrap_or_default();
-    let now = DeliveryInterval::containing(account.now.time);
     let spare = wattle_reports::surplus::spare_hours(
         &surplus,
         &pool,

@@ -34,7 +34,7 @@ use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, get, post};
 use wattle_client::api::Problem;
-use wattle_pages::frame::{Content, Frame, Part, Viewer, page_for};
+use wattle_pages::frame::{Content, Frame, Part, Viewer, page_for, page_without_market};
 use wattle_pages::{assets, devices, notice, regulator};
 use wattle_words::language::within;
 
@@ -132,7 +132,11 @@ fn render_page(
                 .insert_str(0, &devices::expiry_warning(expiry, now, offset).0);
         }
         content.body = notice::dated(content.body, stale_since, now, offset);
-        page_for(asked.viewer, &frame, &content)
+        if asked.has_market {
+            page_for(asked.viewer, &frame, &content)
+        } else {
+            page_without_market(asked.viewer, &frame, &content)
+        }
     });
     let mut response = text.into_response();
     guard(response.headers_mut());

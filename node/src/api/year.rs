@@ -48,6 +48,8 @@ pub(super) async fn collect(
     );
     let accounts = accounts(api, LocalMonth(12 * year)..=LocalMonth(12 * year + 11)).await?;
 
+    let terms = registry.month_terms.last();
+    let landlord = terms.map(|row| row.terms.residue_owner).unwrap_or_default();
     with_park_history(api, move |history, _| {
         let months = traced.iter().zip(factors);
         let months =
@@ -55,6 +57,7 @@ pub(super) async fn collect(
         let mut whole = Year::new(year, months.collect());
         for closed in accounts.months.iter().filter(|it| !it.is_draft) {
             whole.add_money(closed);
+            whole.add_roof(closed, landlord);
         }
         whole.purchases = history.declarations.purchases(year);
         Some(whole)

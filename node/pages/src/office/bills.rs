@@ -56,7 +56,7 @@ pub fn list(
         (ui::heading(&title, "", months))
         @if let Some(list) = list {
             (totals(list))
-            (table(list, fields))
+            (table(list, fields, false))
             section {
                 h2 { (tr!("Files for accounting")) }
                 ul.rows { @for (file, label) in &files {
@@ -115,17 +115,22 @@ pub(super) fn totals(list: &BillList) -> Markup {
     let count = shown::grouped(list.rows.len() as u128);
     html! { div.stats {
         (amount(Icon::Wallet, "park", &tr!("Charged to tenants"), list.charged))
-        (amount(Icon::Sun, "sun", &tr!("Credited to sellers"), list.credited))
+        @if list.credited != 0 {
+            (amount(Icon::Sun, "sun", &tr!("Credited to sellers"), list.credited))
+        }
         (ui::stat(Icon::Bill, "grid", &tr!("Number of bills"), &count, "", ""))
     } }
 }
 
-pub(super) fn table(list: &BillList, fields: &Fields) -> Markup {
+/// With `has_sheet`, a script fills in the amounts of the billing sheet, which the browser keeps.
+pub(super) fn table(list: &BillList, fields: &Fields, has_sheet: bool) -> Markup {
     let rows = |rows: &[&BillRow]| {
         html! { div.wide tabindex="0" { table {
             thead { tr {
                 th { (tr!("Tenant")) } th.desktop { (tr!("Bill number")) }
-                th.number { (tr!("Previous bill")) } th.number { (tr!("Bill total")) }
+                th.number { (tr!("Previous bill")) }
+                @if has_sheet { th.number data-sheet hidden { (tr!("Your sheet")) } }
+                th.number { (tr!("Bill total")) }
             } }
             tbody { @for row in rows { tr data-participant=(row.participant) {
                 td { a href={ "/participants/" (row.participant) "/bills/" (list.month) } {
@@ -133,6 +138,7 @@ pub(super) fn table(list: &BillList, fields: &Fields) -> Markup {
                 } }
                 td.desktop { (row.number) }
                 td.number.soft { (row.previous.map_or_else(|| "–".to_owned(), shown::yuan)) }
+                @if has_sheet { td.number data-sheet=(row.participant) hidden { "–" } }
                 td.number { b { (shown::yuan(row.total)) } }
             } } }
         } } }

@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::billing::stage;
 use wattle_client::api::{Draft, DraftMonth, MonthState};
+use wattle_formats::bill::LineKind;
 use wattle_formats::books::Reconciliation;
 use wattle_market::interval::LocalMonth;
 use wattle_office::FetchedRecords;
@@ -18,7 +19,10 @@ use wattle_reports::shared_energy::{rate_formula, table};
 use wattle_words::shown;
 
 use super::upload::sheet;
-use super::{bills, facts, hidden, message, reconciliation, saved, sentence, waiting, warnings};
+use super::{
+    bills, collapsible_list, facts, hidden, message, name, reconciliation, saved, sentence,
+    waiting, warnings,
+};
 use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Icon, Tone};
@@ -26,8 +30,8 @@ use crate::ui::{self, Icon, Tone};
 #[allow(deprecated)]
 pub use super::compat::page;
 
-/// A longer comparison is folded, unless something differs.
-const COMPARED_ROWS_VISIBLE: usize = 20;
+/// More differences than this are folded.
+const DIFFERENCES_VISIBLE: usize = 8;
 
 /// The result of asking for a draft.
 #[derive(Debug)]
@@ -89,9 +93,14 @@ pub fn render_with(
     };
     let problems = approval::problems(draft, review, unsigned, park);
     let derived = unsigned.derived_for(draft, review, park);
-    let list = BillList::of(month, customers, Some(draft));
+    let list = BillList::of(month, customers, Some(draft)).for_office(customers, park);
+    let mut lines = draft.bills.iter().flat_map(|drafted| &drafted.bill.lines);
+    let has_fees = lines.any(|line| line.kind == LineKind::Fee);
     let resale = draft.average_price.map(shown::unit_price);
     let resale = Vec::from_iter(resale.map(|price| (tr!("Average resale price"), price)));
+    // What is doubtful comes before the decision.
+    let checks = warnings::card(draft, review.reconciliation, &problems, park);
+    let has_warnings = warnings::count(draft) > 0 || problems.iter().any(Warning::is_about_inputs);
     let body = html! {
         (ui::heading(&title, &stage(&draft.status, park.offset()), html! {}))
         (saved(fields))
@@ -104,58 +113,77 @@ pub fn render_with(
             div data-finding { (message(Tone::Warn, &text)) }
         }
         (waiting::watch(unsigned.request_count()))
-        (bills::totals(&list))
-        section #comparison data-month=(month) {
-            h2 { (tr!("Your sheet and Wattle's bills, CNY")) }
-            div { p.soft {
+        @if has_warnings { (checks) }
+        section #approval {
+            @if let Some(month) = review.reconciliation { (reconciliation::verdict(month, park)) }
+            div #comparison data-month=(month) { div { p.soft {
                 (tr!("The money was not compared, because this browser has no billing sheet for the month."))
+                @if has_fees { " " (tr!("Fees recur until a sheet or a lease changes them.")) }
                 " " a href=(sheet::HERE) { (sheet::upload_label()) }
-            } }
+            } } }
+            (facts(&resale))
+            @if unsigned.is_signable() && !derived.is_empty() {
+                (update(&derived, month, park))
+            } @else {
+                (decision(draft, review, problems, fields, park))
+            }
         }
-        (bills::table(&list, &fields.clone().with("step", "")))
+        (bills::table(&list, &fields.clone().with("step", ""), true))
+        (bills::totals(&list))
         div.cards {
             @if let Some(month) = review.reconciliation { (reconciliation::card(month, park)) }
             div {
-                (warnings::card(draft, review.reconciliation, &problems, park))
+                @if !has_warnings { (checks) }
                 @if let Some(month) = review.reconciliation { (sharing(draft, month, park)) }
-                section #approval {
-                    h2 { (tr!("Review and approve")) }
-                    (facts(&resale))
-                    @if unsigned.is_signable() && !derived.is_empty() {
-                        (update(&derived, month, park))
-                    } @else {
-                        (decision(draft, review, problems, fields, park))
-                    }
-                }
             }
         }
     };
     super::page(title, body)
 }
 
-/// The comparison with the billing sheet, which a script puts into the draft's page. Its checkbox
-/// belongs to the form that approves the month.
+/// The comparison with the billing sheet, which a script puts into the draft's page. Its amounts
+/// belong in the table of bills, and its checkbox to the form that approves the month.
 pub fn comparison(comparison: &Comparison, draft: &DraftMonth) -> Markup {
     let (_, differing) = comparison.counts();
-    let tone = if differing > 0 || !comparison.has_amounts() {
+    let has_failures = !comparison.failures().is_empty();
+    let tone = if differing > 0 || has_failures || !comparison.has_amounts() {
         Tone::Warn
     } else {
         Tone::Good
     };
     let lacks_bill = differing > 0 && draft.status.utility_bill.is_none();
+    let differences = comparison.differences().map(|(tenant, text)| {
+        html! { li { div { b { (name(tenant)) } span.soft { (text) } } } }
+    });
+    let differences = Vec::from_iter(differences);
+
     html! { div data-differing=(differing) {
+        @for (participant, amount) in comparison.stated_amounts() {
+            data hidden value=(participant) { (shown::yuan(amount)) }
+        }
         (message(tone, &comparison.verdict()))
+        @if differing > 0 { (collapsible_list(&differences, DIFFERENCES_VISIBLE)) }
+        @for text in comparison.failures() { div data-sum { (message(Tone::Warn, text)) } }
+        @for text in comparison.notes() { p.soft { (text) } }
+        @if let Some(offer) = comparison.fee_offer() {
+            @let answers = offer.options.iter().fold(Fields::default(), |all, option| {
+                all.with(&format!("as:{option}"), option)
+            });
+            p { (offer.text) }
+            p { a.button.secondary data-fee
+                href=(answers.with("again", draft.status.month).address(sheet::HERE)) {
+                (tr!("Bill these columns as the fee"))
+            } }
+        }
         @if lacks_bill { p.soft {
             (tr!("The prices and shared costs can still change with the utility bill."))
             " " a href={ "/office/utility-bill?month=" (draft.status.month) } { (tr!("Enter the utility bill")) }
         } }
-        details open[differing > 0 || comparison.counts().0 <= COMPARED_ROWS_VISIBLE] {
-            summary { (tr!("Each tenant")) }
-            (comparison.table().html())
-        }
-        @if differing > 0 { template { label.check data-doubt="sheet_differs" {
+        @if differing > 0 || has_failures { template { label.check data-doubt="sheet_differs" {
             input type="checkbox" required;
-            (tr!("Approve although {n} bill differs from the sheet" | "Approve although {n} bills differ from the sheet" % differing))
+            @if differing == 0 { (tr!("Approve although the sheet does not add up")) } @else {
+                (tr!("Approve although {n} bill differs from the sheet" | "Approve although {n} bills differ from the sheet" % differing))
+            }
         } } }
     } }
 }

@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::books::{BillCheck, Check, Overcharge, OverchargeObstacle, Reconciliation};
+use wattle_market::units::Money;
 use wattle_office::Park;
 use wattle_reports::overcharge::{self, PeriodExcess};
 use wattle_reports::reconciliation::{Picture, ReconciliationReport, Share, bill_remedy, remedy};
@@ -10,6 +11,32 @@ use wattle_words::document::Document;
 
 use super::{collapsible_list, grouped, message, name, with_meter_number};
 use crate::ui::{self, Icon, Tone};
+
+/// Whether the month reconciles and whether anyone is overcharged, in one line.
+pub(super) fn verdict(month: &Reconciliation, park: Park<'_>) -> Markup {
+    let report = ReconciliationReport::among(month, &park.registry.participants);
+    let failed = month.failures().count() + month.failed_bills().count();
+    let checks = match failed {
+        0 => report.reconciles().then(|| tr!("No check failed.")),
+        _ => Some(tr!("{n} check failed." | "{n} checks failed." % failed)),
+    };
+    let period = PeriodExcess::of(std::slice::from_ref(month));
+    let is_cleared = period
+        .as_ref()
+        .is_some_and(|period| period.excess.is_some());
+    let tone = if report.reconciles() && is_cleared {
+        Tone::Good
+    } else {
+        Tone::Warn
+    };
+
+    let sentences = checks
+        .into_iter()
+        .chain(period.map(|period| period.sentence()));
+    html! { a data-verdict href="#reconciliation" {
+        (message(tone, &Vec::from_iter(sentences).join(" ")))
+    } }
+}
 
 /// The result, disputes, failures by kind, picture and key figures. The balances are folded.
 pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
@@ -74,11 +101,16 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         div.figures { @for (label, value) in report.key_figures() {
             div { b { (value) } span { (label) } }
         } }
-        @if let Some(period) = &period { p.soft data-overcharge {
-            (period.sentence())
-            @for text in period.doubts().into_iter().chain(period.statement()) { " " (text) }
-            @if let Some(text) = overcharge::draft_caveat(month) { " " (text) }
-        } }
+        @if let Some(period) = &period {
+            details data-overcharge open[period.excess != Some(Money::ZERO)] {
+                summary { (period.sentence()) }
+                @if !period.tenants.is_empty() { (period.table(&names).html()) }
+                @for text in period.doubts().into_iter().chain(period.statement()) {
+                    p.soft { (text) }
+                }
+                @if let Some(text) = overcharge::draft_caveat(month) { p.soft { (text) } }
+            }
+        }
         @if needs_line { p.no-print {
             a href={ "/office/utility-bill?month=" (month.month) } {
                 (tr!("Enter the lines of the utility bill"))

@@ -6,6 +6,7 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::books::{Observed, narrow};
 use wattle_market::interval::LocalMonth;
+use wattle_market::units::Money;
 use wattle_reports::reconciliation::margin_text;
 use wattle_reports::solar::unknown_months_text;
 use wattle_reports::usage::month_name;
@@ -20,6 +21,7 @@ use crate::ui::{self, Icon, Tone};
 use crate::zero_carbon;
 
 const HERE: &str = "/office/year";
+const NANO: i128 = Money::YUAN.0 as i128;
 
 /// What needs the owner's attention today, whichever year is shown.
 #[derive(Debug, Default)]
@@ -128,6 +130,12 @@ fn money(year: &Year, today: &Today) -> Markup {
         }
         (figure(Icon::Grid, "grid", tr!("Utility bills"), |it| it.utility))
         (figure(Icon::Wallet, "park", margin, |it| it.margin))
+        @if year.months.iter().any(|month| month.roof.is_some_and(|earned| earned != 0)) {
+            @let earned = year.money(|month| month.roof).map(|earned| shown::decimal(earned, NANO, 0));
+            @let note = tr!("Saved purchases from the utility, and exports");
+            (ui::stat(Icon::Sun, "sun", &tr!("The roof earned"),
+                &earned.map_or_else(|| tr!("Unknown"), |amount| format!("≈ {amount}")), &tr!("CNY"), &note))
+        }
         (ui::stat(Icon::Alert, "storage", &tr!("Still owed"), &owed, &tr!("CNY"),
             &tr!("Today, on all bills")))
     }

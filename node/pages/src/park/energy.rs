@@ -34,7 +34,7 @@ pub(super) fn period(day: &ParkDay, today: DeliveryInterval, offset: i16) -> Str
     }
 }
 
-pub(super) fn figures(day: &ParkDay) -> Markup {
+pub(super) fn figures(day: &ParkDay, has_market: bool) -> Markup {
     let sums @ [solar, traded, savings, avoided] =
         [day.solar(), day.traded(), day.savings(), day.avoided_ug()];
     let has_estimates = day.intervals.values().any(|it| it.is_estimate);
@@ -94,8 +94,9 @@ pub(super) fn figures(day: &ParkDay) -> Markup {
             factor,
         ),
     ];
+    let [solar, traded, saved, avoided] = cards;
     html! {
-        div.stats { @for card in cards { (card) } }
+        div.stats { (solar) @if has_market { (traded) (saved) } (avoided) }
         @if savings.value.is_some_and(|value| value > 0) {
             p.soft.disclosure {
                 (tr!(

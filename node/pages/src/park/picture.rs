@@ -10,7 +10,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::BuildingId;
 use wattle_market::units::WattHours;
 use wattle_reports::park::Audience;
-use wattle_reports::park::flows::{FlowPeriod, ParkFlows, ParkTotals};
+use wattle_reports::park::flows::{FlowPeriod, Flows, ParkFlows, ParkTotals};
 use wattle_reports::usage::month_name;
 use wattle_words::text::one_line;
 use wattle_words::{moment, shown};
@@ -27,12 +27,18 @@ const WARNINGS_MAX: usize = 5;
 /// Settlement follows an hour after delivery. An interval that is twice as old is not shown.
 const SETTLED_AGE_MAX: u64 = 2 * DeliveryInterval::PER_HOUR;
 
-pub(super) fn picture(overview: &Overview<'_>) -> Markup {
+pub(super) fn picture(overview: &Overview<'_>, has_market: bool) -> Markup {
     let park = overview.park;
     let flows = overview.flows.as_ref();
     let period = flows.map(|it| it.period);
     let offset = park.status.utc_offset_minutes;
     let mut sites = sites(overview);
+    if !has_market {
+        sites
+            .iter_mut()
+            .filter_map(|site| site.flows.as_mut())
+            .for_each(Flows::leave_market);
+    }
     let omitted = sites.len().saturating_sub(BUILDINGS_MAX);
     if omitted > 0 {
         sites.sort_by_key(|it| (!it.needs_attention(), it.id));
@@ -42,10 +48,11 @@ pub(super) fn picture(overview: &Overview<'_>) -> Markup {
     let scale = Scale::new(period, &sites, totals);
     let is_live = matches!(period, Some(FlowPeriod::Live(_)));
     let (title, time) = title(period, offset);
-    html! { section.picture.live[is_live].dense[sites.len() > LARGE_MAX] id="picture" {
+    html! { section.picture.live[is_live].dense[sites.len() > LARGE_MAX].no-market[!has_market]
+        id="picture" {
         div.card-head { h2 { (title) } span.soft { (time) } }
-        (sources(totals, last_traded(overview), &scale))
-        ul.sites.sharing[totals.shared.is_none_or(|it| it.0 > 0)] {
+        (sources(totals, last_traded(overview), has_market, &scale))
+        ul.sites.sharing[has_market && totals.shared.is_none_or(|it| it.0 > 0)] {
             @for site in &sites { (site.draw(&scale)) }
         }
         div.ledger { (ledger(park)) }
@@ -144,7 +151,12 @@ fn last_traded(overview: &Overview<'_>) -> Option<(String, WattHours)> {
 }
 
 /// The three figures above the buildings, each in the color of its lines.
-fn sources(totals: ParkTotals, traded: Option<(String, WattHours)>, scale: &Scale) -> Markup {
+fn sources(
+    totals: ParkTotals,
+    traded: Option<(String, WattHours)>,
+    has_market: bool,
+    scale: &Scale,
+) -> Markup {
     let (sharing, shared) = match traded.filter(|_| totals.shared.is_none()) {
         Some((label, energy)) => (label, Some(energy)),
         None => (tr!("Shared between neighbors"), totals.shared),
@@ -159,6 +171,7 @@ fn sources(totals: ParkTotals, traded: Option<(String, WattHours)>, scale: &Scal
         ("sun", Icon::Sun, tr!("Solar"), totals.solar),
         ("grid", Icon::Grid, grid, totals.grid),
     ];
+    let sources = sources.into_iter().skip(usize::from(!has_market));
     html! { div.sources { @for (color, symbol, label, energy) in sources { p.(color) {
         (icon(symbol))
         span {

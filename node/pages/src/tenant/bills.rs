@@ -7,7 +7,7 @@ use tr::tr;
 use wattle_client::api::Registry;
 use wattle_reports::account::{Customer, Entry, EntryKind, bill_number};
 use wattle_reports::balance::AccountSummary;
-use wattle_reports::invoice::{Bill, Line};
+use wattle_reports::invoice::{Bill, BillChange, Line};
 use wattle_reports::overview::{BilledMonth, Dues, Status, adjustments};
 use wattle_reports::payment::Payment;
 use wattle_reports::usage::{Period, month_name};
@@ -71,8 +71,8 @@ pub fn overview(page: &Bills<'_>) -> Content {
             } }
             div {
                 (history(page))
-                section id="offline" {
-                    h2 { (tr!("Check your bills offline")) }
+                section id="offline" { details {
+                    summary { (tr!("Check your bills offline")) }
                     p.soft { (tr!(
                         "Download your entries of the signed ledger. The verifier reproduces your \
                          closed bills from them, and they show no neighbor's use or money."
@@ -83,7 +83,7 @@ pub fn overview(page: &Bills<'_>) -> Content {
                         }
                         a.button.secondary.small href="/verify" { (tr!("Get the verifier")) }
                     }
-                }
+                } }
             }
         }
     };
@@ -186,6 +186,7 @@ fn summary(page: &Bills<'_>, bill: &Bill, status: Status) -> Markup {
             (page.instructions(asked, &bill.number, false))
         }
         @if bill.is_draft() { p.soft { (tr!("This draft can change until the month closes.")) } }
+        @if let Some(own) = bill.change() { (change(&own, true)) }
         dl.facts.savings {
             @for (label, value) in bill.trading_figures() { dt { (label) } dd { (value) } }
         }
@@ -221,7 +222,22 @@ pub(crate) fn readings(bill: &Bill) -> Markup {
 }
 
 pub(super) fn remarks(bill: &Bill) -> Markup {
-    html! { @for remark in bill.remarks() { p.soft { (one_line(&remark)) } } }
+    let details = bill.details();
+    html! {
+        @for note in bill.notes() { p.soft { (one_line(&note)) } }
+        @if !details.is_empty() { details #methods {
+            summary { (tr!("How this bill is calculated")) }
+            @for text in details { p.soft { (one_line(&text)) } }
+        } }
+    }
+}
+
+/// How a bill compares with the one before it.
+pub(super) fn change(change: &BillChange, has_prices: bool) -> Markup {
+    html! { div data-change {
+        p { (change.headline()) }
+        dl.facts { @for (label, value) in change.parts(has_prices) { dt { (label) } dd { (value) } } }
+    } }
 }
 
 pub(super) fn row(address: &str, content: &Markup) -> Markup {

@@ -1,17 +1,19 @@
-//! The Home page: what is owed, the month so far and the latest energy flow.
+//! The Home page: what is owed, how the last bill changed and when power is cheapest. Interval
+//! meters add the month so far and the latest energy flow.
 
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_client::api::{Day, DisputeThread, MeasuredInterval};
+use wattle_client::api::{Day, DisputeThread, Invoice, MeasuredInterval};
 use wattle_formats::record::PaymentOptions;
-use wattle_market::units::Money;
+use wattle_market::units::{Money, Price};
 use wattle_reports::account::Customer;
 use wattle_reports::alerts::{Alert, Credit, Kind};
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::daily::Measure;
 use wattle_reports::footprint::Footprint;
+use wattle_reports::invoice::{Bill, BillChange};
 use wattle_reports::overview::{Dues, MonthCost};
 use wattle_reports::trading::{self, TradedEnergy};
 use wattle_reports::usage::{Period, Span, Usage, month_name};
@@ -19,11 +21,12 @@ use wattle_words::shown;
 use wattle_words::text::one_line;
 
 use super::measured::HandReadings;
-use super::{Links, Stage, amount, card_head, content, payment, pending};
+use super::{Links, Stage, amount, bills, card_head, content, payment, pending};
 #[doc(hidden)]
 pub use crate::compat::home::{home, render, with_contracts};
 use crate::flow::{self, Flows};
 use crate::frame::Content;
+use crate::market::cheapest_hours;
 use crate::ui::{Icon, Tone, badge, empty, heading, icon};
 
 /// The content of the page.
@@ -73,6 +76,8 @@ pub struct Details<'a> {
     pub contracts: &'a [String],
     /// The merchant code and the office's phone number.
     pub payment_options: PaymentOptions,
+    /// The retail price in each of today's intervals.
+    pub prices: &'a [Option<Price>],
 }
 
 /// Renders the whole page.
@@ -92,12 +97,10 @@ pub fn with_details(page: &Home, details: &Details<'_>) -> Content {
         @if page.is_pending { (pending()) }
         div.cards.home {
             (account(page, details, links))
-            @match details.readings {
-                Some(readings) => {
-                    (readings.last_reading())
-                    (last_bill(readings, details.contracts, links))
-                }
-                None => { (month(page, details.contracts, links)) (latest(page)) }
+            (last_bill(page, details, links))
+            @if details.readings.is_none() {
+                (month(page, details.contracts, links))
+                (latest(page))
             }
         }
         @for one in details.answered.iter().rev() { section data-dispute=(one.dispute.event) {
@@ -134,20 +137,39 @@ fn traded(figures: &[(String, String)], total: &Day, contracts: &[String]) -> Ma
     } } }
 }
 
-/// Hand-read meters have not measured this month yet, so their tenant sees the last bill's figures.
-fn last_bill(readings: &HandReadings, contracts: &[String], links: Links) -> Markup {
+/// How the last bill changed, and what the tenant can do about the next. Hand-read meters have not
+/// measured this month yet, so their tenant sees that bill's trades.
+fn last_bill(page: &Home, details: &Details<'_>, links: Links) -> Markup {
+    let customer = &page.customer;
+    let last = customer
+        .invoices
+        .invoices
+        .last()
+        .filter(|_| !customer.is_landlord);
+    let hand_read = details.readings.map(|readings| readings.bill.as_ref());
+    let hours = cheapest_hours(details.prices);
+    let is_untimed = hours.len() > 1 && hand_read.flatten().is_some_and(Bill::has_estimated_hours);
+
+    // The last bill is often exactly what the account's card says is due.
+    let due = page.summary.figures()[0].1.abs();
+    let title = |invoice: &Invoice| match invoice.total() {
+        total if i128::from(total.0).abs() == due => month_name(invoice.month),
+        total => tr!("{0}: {1}", invoice.month, shown::amount(total)),
+    };
+
     html! { section id="last-bill" {
-        @if let Some(bill) = &readings.bill {
-            (card_head(&month_name(bill.month()), &links.bill(bill.month()), &tr!("View bill")))
-            @if let Some(footprint) = bill.footprint() {
-                @let purchased = tr!("{} kWh", shown::short_kwh(footprint.purchased_wh));
-                (facts(&[vec![(tr!("Energy purchased"), purchased)], footprint.figures()].concat()))
-                @if let Some(text) = footprint.purposes() { p.soft { (text) } }
+        @if let Some(invoice) = last {
+            (card_head(&title(invoice), &links.bill(invoice.month), &tr!("Details")))
+            @if let Some(change) = BillChange::of(invoice, customer) {
+                (bills::change(&change, false))
             }
-            (traded(&bill.trading_figures(), &bill.usage(), contracts))
-        } @else {
-            (empty(Icon::Bill, &tr!("There are no bills yet.")))
-            (traded(&[], &Day::default(), contracts))
+        }
+        div id="hours" { (facts(&hours)) }
+        @if is_untimed { p.soft { (tr!("Your meter does not record the hours.")) } }
+        @match hand_read {
+            Some(Some(bill)) => (traded(&bill.trading_figures(), &bill.usage(), details.contracts)),
+            Some(None) => (traded(&[], &Day::default(), details.contracts)),
+            None => {}
         }
     } }
 }
@@ -177,12 +199,16 @@ fn account(page: &Home, details: &Details<'_>, links: Links) -> Markup {
     // The unbilled charges are often this month's cost, and the balance is often what is due.
     let mut stated = BTreeSet::from([summary.figures()[0].1.abs()]);
     stated.extend((!is_hand_read).then_some(page.cost.total.abs()));
+    // A postpaid tenant owes nothing for an estimate, which the Bills page has.
+    let is_brief = is_hand_read && summary.is_postpaid();
     let head = |label: &str| card_head(label, &links.page("bills"), &tr!("Bills"));
     html! { section id="account" {
         (payment::headline(summary, head))
-        (payment::figures(summary, |amount| stated.insert(amount.abs())))
+        @if !is_brief { (payment::figures(summary, |amount| stated.insert(amount.abs()))) }
         @if is_hand_read {
-            p.soft { (tr!("The balance includes an estimate since the last reading.")) }
+            @if !is_brief {
+                p.soft { (tr!("The balance includes an estimate since the last reading.")) }
+            }
         } @else if matches!(page.stage, Stage::Initial) && !page.has_bill {
             p.soft { (tr!("The balance excludes this month's demand charge and fees.")) }
         } @else if !summary.is_postpaid() {

@@ -4,14 +4,14 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::event::Reading;
 use wattle_reports::invoice::Bill;
-use wattle_reports::overview::{BilledMonth, Status};
+use wattle_reports::overview::BilledMonth;
 use wattle_reports::usage::month_name;
 use wattle_words::text::one_line;
 use wattle_words::{moment, shown};
 
 use super::{Links, bills, charts, content};
 use crate::frame::Content;
-use crate::ui::{Icon, empty, heading};
+use crate::ui::heading;
 
 /// The readings and bills of a tenant whose meters are all read by hand.
 #[derive(Debug, Default)]
@@ -29,16 +29,16 @@ pub struct HandReadings {
 
 impl HandReadings {
     /// Renders the Energy page.
-    pub fn page(&self, tenant: &str, links: Links) -> Content {
+    pub fn page(&self, tenant: &str, _: Links) -> Content {
         let body = html! {
             (heading(&tr!("Energy"), tenant, html! {}))
-            div.cards { (self.last_reading()) (self.monthly_bills(links)) }
+            (self.last_reading())
             (self.billed_readings())
         };
         content(tr!("Energy"), &body)
     }
 
-    pub(super) fn last_reading(&self) -> Markup {
+    fn last_reading(&self) -> Markup {
         let time =
             |it: &Reading| moment::minute_text(it.interval.next().start(), self.utc_offset_minutes);
         html! {
@@ -52,22 +52,6 @@ impl HandReadings {
                     "This is the meter's display, without its ratio. The meter is read by hand, so \
                      your use since then is not known yet."
                 )) }
-            }
-        }
-    }
-
-    fn monthly_bills(&self, links: Links) -> Markup {
-        let ended = Vec::from_iter(
-            self.months
-                .iter()
-                .rev()
-                .filter(|it| it.status != Status::Running),
-        );
-        html! {
-            section id="months" {
-                h2 { (tr!("Monthly bills")) }
-                @if ended.is_empty() { (empty(Icon::Bill, &tr!("There are no bills yet."))) }
-                (bills::rows(ended.iter().map(|it| bills::month_row(it, links))))
             }
         }
     }

@@ -3,6 +3,7 @@
 use super::super::Api;
 use super::super::access::{AuthenticatedReader, Reader, cookie};
 use super::reader_name;
+use crate::api::registry::shared_registry;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, header};
@@ -10,6 +11,7 @@ use std::convert::Infallible;
 use wattle_market::interval::Timestamp;
 use wattle_pages::Language;
 use wattle_pages::frame::Viewer;
+use wattle_reports::trading::has_sellers;
 
 /// The cookie that remembers a language.
 const LANGUAGE: &str = "wattle-lang";
@@ -28,6 +30,8 @@ pub(in crate::api) struct PageContext {
     pub(in crate::api) url: String,
     /// When the session's browser key expires, and whether it is the office's.
     pub(super) key_expiry: Option<(Timestamp, bool)>,
+    /// False if the navigation has a tenant's tabs, and nobody in the park sells.
+    pub(super) has_market: bool,
     is_chosen: bool,
 }
 
@@ -78,6 +82,9 @@ impl FromRequestParts<Api> for PageContext {
             Some(identified) => reader_name(api, language, identified).await,
             None => None,
         };
+        let has_tabs = matches!(viewer, Viewer::Tenant(_))
+            || viewer == Viewer::Office && parts.uri.path().starts_with("/participants/");
+        let has_market = !has_tabs || has_market(api).await;
         Ok(PageContext {
             language,
             other_language,
@@ -85,9 +92,21 @@ impl FromRequestParts<Api> for PageContext {
             viewer,
             url,
             key_expiry,
+            has_market,
             is_chosen,
         })
     }
+}
+
+/// A solar contract is on the Trade page too, even if its seller stays out of the market.
+async fn has_market(api: &Api) -> bool {
+    let own = api.clone();
+    let found = api.ask(move |view| {
+        let state = view.ledger().state();
+        let has_contract = state.billing.contracts().next().is_some();
+        has_contract || has_sellers(&shared_registry(&own, view), state.clock().next_gate)
+    });
+    found.await.unwrap_or(true)
 }
 
 fn header_text(headers: &HeaderMap, name: header::HeaderName) -> Option<&str> {

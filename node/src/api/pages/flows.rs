@@ -98,12 +98,18 @@ impl UnredactedFlows {
         let traced = green::closed_month(api, last).await?;
         let accounts = reconciliation::accounts(api, month..=month).await?;
         let own = bills.clone();
+        let landlord = registry
+            .month_terms
+            .last()
+            .map(|row| row.terms.residue_owner);
         let divided = with_park_books(api, move |books, _| {
             let traced = traced?;
             let figures = year::month(books, &accounts, &traced, 0, offset).figures;
             let account = accounts.whole(month)?.solar.as_ref()?;
             let changes = books.restatements(traced.range.into(), offset);
-            Some(MonthFlows::new(&figures, account, &own, &changes))
+            Some(MonthFlows::with_landlord(
+                &figures, account, &own, &changes, landlord,
+            ))
         });
         let Some(divided) = divided.await? else {
             return Ok(None);

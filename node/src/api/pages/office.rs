@@ -210,7 +210,9 @@ async fn bill_list(context: OfficeContext) -> Page {
                 .parse("month")
                 .or(closed.last().copied())
                 .filter(|it| closed.contains(it));
-            let list = month.map(|month| BillList::of(month, &customers, None));
+            let list = month.map(|month| {
+                BillList::of(month, &customers, None).for_office(&customers, context.park())
+            });
             Some(bills::list(
                 list.as_ref(),
                 &closed,

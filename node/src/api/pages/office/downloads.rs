@@ -18,6 +18,7 @@ use wattle_reports::invoice::{self, Bill};
 use wattle_reports::overcharge::markup_sheet;
 use wattle_reports::receivables::Receivables;
 use wattle_reports::sheet::Sheet;
+use wattle_reports::trading::has_sellers;
 use wattle_words::{html, moment};
 
 use super::context::not_found;
@@ -68,7 +69,12 @@ pub(super) async fn download(context: OfficeContext) -> Page {
             }
 
             let printed = match (&*name, &*format) {
-                ("bills", "html") => invoice::bundle(&bills).ok_or_else(not_found)?,
+                ("bills", "html") => {
+                    let park = context.park();
+                    let has_market = has_sellers(park.registry, park.now);
+                    bills.retain(|bill| has_market || !bill.is_own_use());
+                    invoice::bundle(&bills).ok_or_else(not_found)?
+                }
                 ("notices", "html") => {
                     invoice::bundle(&notices(context, &customers)?).ok_or_else(not_found)?
                 }

@@ -76,6 +76,19 @@ pub(in crate::api::pages) async fn page(
         DeliveryInterval::containing(now),
         &account.registry,
     );
+    let today = account
+        .source
+        .period(Span::Day, DeliveryInterval::containing(now));
+    let schedule = account.registry.price_schedule(&api.genesis);
+    let price = |at| {
+        let tariff = account.registry.lease(&active.first()?.point, at).tariff;
+        schedule.retail(tariff, at)
+    };
+    let prices = Vec::from_iter(
+        (today.first.0..=today.last.0)
+            .map(DeliveryInterval)
+            .map(price),
+    );
     let dated = account.draft_time_decorator();
     let readings = super::measured::load(&account, &month, &asked).await?;
     // An answer stays until two more bills are issued, which takes at least a month.
@@ -115,6 +128,7 @@ pub(in crate::api::pages) async fn page(
     };
     let mut details = Details::default();
     details.readings = readings.as_ref();
+    details.prices = &prices;
     details.answered = &answered;
     details.contracts = &contracts;
     details.payment_options = account.registry.payment_options();
