@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 use tr::tr;
+use wattle_market::units::Money;
 use wattle_reports::zero_carbon::{CLEAN_PERCENT_MIN, ZeroCarbonGap};
 use wattle_words::document::{Block, Document};
 use wattle_words::shown;
@@ -19,7 +20,12 @@ pub(super) fn add_answer(document: &mut Document, study: &Study, plan: &Plan) {
         "The cheapest plan for {} clean energy",
         rate(plan.goal_bp)
     ));
-    document.text(outcome(study, plan));
+    let sentences = [
+        uncertain_size(plan),
+        investment(plan),
+        Some(outcome(study, plan)),
+    ];
+    document.text(Vec::from_iter(sentences.into_iter().flatten()).join(" "));
     if !plan.steps.is_empty() {
         document.table(steps(plan));
     }
@@ -28,6 +34,8 @@ pub(super) fn add_answer(document: &mut Document, study: &Study, plan: &Plan) {
     let limits = [
         solar_limit(plan),
         plan.no_battery.map(no_battery),
+        plan.battery
+            .map(|_| tr!("Wattle's battery control is experimental.")),
         carbon_of_battery(plan),
         exports(study, plan),
         short_period(study),
@@ -58,6 +66,11 @@ pub(super) fn add(document: &mut Document, study: &Study, plan: &Plan) {
              not the location-based CO₂."
         ),
         tr!("The green power includes any that you already buy."),
+        tr!(
+            "The total's payback divides the investment by the first year's gain. After the \
+             equipment's yearly cost, the plan costs {} a year less than buying green power alone.",
+            money(plan.saving)
+        ),
         tr!("Solar: {}", of_terms(pathway.solar_terms)),
         tr!("Battery: {}", of_terms(pathway.battery_terms)),
     ]);
@@ -82,23 +95,60 @@ fn outcome(study: &Study, plan: &Plan) -> String {
         )
     };
 
-    let is_met = today.clean_bp >= plan.goal_bp.into();
-    let rest = if plan.steps.is_empty() {
-        tr!("That already meets the goal.")
-    } else if is_met {
-        tr!(
-            "The goal is already met, but the plan saves {} a year.",
-            money(plan.saving)
-        )
-    } else if plan.saving > 0 {
-        tr!(
-            "The plan costs {} a year less than buying green power alone.",
-            money(plan.saving)
-        )
+    if plan.steps.is_empty() {
+        format!("{supply} {}", tr!("That already meets the goal."))
+    } else if today.clean_bp >= plan.goal_bp.into() {
+        format!("{supply} {}", tr!("The goal is already met."))
     } else {
-        return supply;
+        supply
+    }
+}
+
+/// Monthly readings do not show the hours of the load, on which the best size depends.
+fn uncertain_size(plan: &Plan) -> Option<String> {
+    let [low, high] = plan.solar_range_w.filter(|[low, high]| low != high)?;
+    Some(tr!(
+        "The best plant has {0} to {1} kW, depending on the hours of the load. Measure those before \
+         you build. The figures below assume them.",
+        kilo(low),
+        kilo(high)
+    ))
+}
+
+/// The sums of the steps as they are printed, and the months that the gain takes to repay the cost.
+fn totals(plan: &Plan) -> (i128, i128, Option<i128>) {
+    let yuan = i128::from(Money::YUAN.0);
+    let whole = |amount: i128| (amount + amount.signum() * yuan / 2) / yuan * yuan;
+    let cost = plan.steps.iter().map(|step| whole(step.investment)).sum();
+    let gain = plan.steps.iter().map(|step| whole(step.annual_gain)).sum();
+
+    let months = match &plan.steps[..] {
+        [only] => only.payback_months,
+        _ => (gain > 0 && cost > 0).then(|| (12 * cost + gain / 2) / gain),
     };
-    format!("{supply} {rest}")
+    (cost, gain, months)
+}
+
+fn investment(plan: &Plan) -> Option<String> {
+    let (cost, gain, months) = totals(plan);
+    let text = match (cost, months) {
+        (0, _) => tr!(
+            "Invest nothing, and pay {} a year for green power.",
+            money(-gain)
+        ),
+        (_, Some(_)) => tr!(
+            "Invest {0} to gain {1} a year, which pays back in {2}.",
+            money(cost),
+            money(gain),
+            payback(months)
+        ),
+        (_, None) => tr!(
+            "Invest {0} for a result of {1} a year, which does not pay back.",
+            money(cost),
+            money(gain)
+        ),
+    };
+    (!plan.steps.is_empty()).then_some(text)
 }
 
 fn name(kind: Measure, plan: &Plan) -> String {
@@ -129,6 +179,16 @@ fn steps(plan: &Plan) -> Table {
     for step in &plan.steps {
         table.labeled(name(step.kind, plan), cells(step));
     }
+
+    if plan.steps.len() > 1 {
+        let (cost, gain, months) = totals(plan);
+        let years = months.map_or("–".to_owned(), |_| payback(months));
+        let avoided = kilo(plan.steps.iter().map(|step| step.avoided_kg).sum::<i128>());
+        table.labeled(
+            tr!("Total"),
+            [yuan(cost), signed(gain), years, avoided, String::new()],
+        );
+    }
     table
 }
 
@@ -148,12 +208,8 @@ fn cells(step: &PlanStep) -> [String; 5] {
 }
 
 fn solar_limit(plan: &Plan) -> Option<String> {
-    if let Some([low, high]) = plan.solar_range_w.filter(|[low, high]| low != high) {
-        return Some(tr!(
-            "Depending on the hours of the load, the best plant has {0} to {1} kW.",
-            kilo(low),
-            kilo(high)
-        ));
+    if uncertain_size(plan).is_some() {
+        return None;
     }
     match plan.roof_w {
         Some(0) => None,
