@@ -130,7 +130,8 @@ test("the utility bill is checked, and can be replaced", async () => {
   await enter({ ...paper.utility_bill, purchases: "9,000,000" });
   await page.check("[name=checked][required]");
   await submit(page, SAVE);
-  await submit(page, "#utility-bill a");
+  await visit("");
+  await page.goto(url + (await page.getAttribute("#utility-bill a", "href")));
   await enter({ purchases, reason: "typo" });
   await submit(page, SAVE);
   assert.equal(draft().utility_bill.amount / 1e7, Math.round(100 * (purchases - exports)));

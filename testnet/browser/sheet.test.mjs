@@ -85,9 +85,10 @@ async function enterUtilityBill(values, ticks = []) {
 
 async function comparison() {
   await page.waitForSelector("[data-differing]");
-  const rows = await page.locator("#comparison tbody tr").all();
-  const cells = await Promise.all(rows.map((it) => it.locator("td").allTextContents()));
-  return Object.fromEntries(cells.map(([name, ...rest]) => [name, rest]));
+  const rows = await page.locator("#bills tbody tr").all();
+  const cells = (row) => row.locator("td:first-child, [data-sheet]:visible").allTextContents();
+  const stated = (await Promise.all(rows.map(cells))).filter(([, amount]) => amount !== "–");
+  return Object.fromEntries(stated);
 }
 
 const number = (text) => Number(text.replaceAll(",", ""));
@@ -117,7 +118,8 @@ test("the sheet registers the park, and records its readings", async () => {
   await follow("[data-next] a");
   await upload(december.sheet);
   const kinds = await page.locator("tr[data-line] option:checked").allTextContents();
-  assert.deepEqual(kinds.slice(7), ["租户", "公共区域", "业主的光伏电站", "总表"]);
+  assert.match(kinds[7], /^由 .+ 付费$/);
+  assert.deepEqual(kinds.slice(8), ["公共区域", "业主的光伏电站", "总表"]);
   await check(page, "sheet-grid");
   await previewAfter(async () => {
     await type("fill:row:420200318810=POWER", ROOF_KW);
@@ -163,6 +165,8 @@ test("with the utility's bill, all eight bills match the sheet", async (context)
   await comparison();
   await check(page, "sheet-approval");
   assert.deepEqual(await page.locator("#approval input:visible").count(), 0, "nothing is in doubt");
+  const button = await page.locator("#approval button").boundingBox();
+  assert.ok(button.y + button.height < 720, "the approval is on the first screen");
   await submit(page, "#approval button");
 });
 
@@ -192,4 +196,34 @@ test("a later month with a new tenant and a missing row takes five pages", async
   assert.equal(await page.locator("#approval [data-doubt=sheet_differs]").count(), 1);
   context.diagnostic(JSON.stringify(effort));
   assert.ok(effort.pages <= 5, JSON.stringify(effort));
+});
+
+test("a row without a name is asked about, and one click bills the sheet's own charge", async () => {
+  const lines = [
+    "2027年1月电费表",
+    "租户,表号,上月读数,本月读数,一口价,基本电费,应收合计",
+    "甲印刷厂,Z1,0,1000,0.9,150,1050",
+    ",Z2,0,500,0.9,30,480",
+    "乙洗衣房,Z3,0,700,0.9,65,695",
+    ...["丙", "丁", "戊"].map((name) => `${name}商行,${name},0,300,0.9,80,350`),
+  ];
+  await page.goto(`${url}/office/sheet`);
+  await upload(lines);
+  assert.match(await page.textContent("tr[data-status=open] + .remarks"), /由谁付费/);
+  await check(page, "sheet-payer");
+  await previewAfter(() => page.selectOption("select.open", "row:Z2=separate"));
+  await previewAfter(() => page.click("[data-import] button"));
+  for (const box of await page.locator("[data-import] [type=checkbox]").all()) await box.check();
+  await follow("[data-import] button");
+
+  await page.waitForSelector("[data-fee]");
+  assert.match(await page.textContent("#comparison"), /任何能访问节点的人/);
+  await check(page, "sheet-fee");
+  await follow("[data-fee]");
+  await page.waitForSelector("#preview:not([inert]) [data-continues]");
+  await page.check("[data-import] [type=checkbox]");
+  await previewAfter(() => page.click("[data-import] button"));
+  await follow("[data-import] button");
+  await comparison();
+  await assertBills({ 甲印刷厂: 1050, Z2: 480, 乙洗衣房: 695 });
 });

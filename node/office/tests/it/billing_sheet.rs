@@ -1,11 +1,13 @@
 //! A landlord's own billing sheet, uploaded in a browser to a park that starts with October. Its
 //! tariff is 0.80 CNY/kWh.
 
+mod fees;
 mod later;
 mod layouts;
-mod roles;
-
+mod papers;
+mod payers;
 mod reading_day;
+mod roles;
 
 use std::sync::{LazyLock, Mutex};
 
@@ -44,20 +46,32 @@ pub(crate) struct Uploaded {
     /// The steps that waited for the terminal.
     requests: usize,
     amounts: Option<SheetAmounts>,
+    /// Whether it is imported as a script does, which is warned of guesses instead of being asked.
+    is_scripted: bool,
+    guesses: Vec<String>,
+    /// The form that each row offers for its meter's replacement.
+    replacements: Vec<Fields>,
 }
 
 impl Office {
     /// Uploads a sheet with some answers, confirms every doubt, and leaves open rows for later.
     pub(crate) fn upload_sheet(&mut self, file: &str, answers: &[&str]) -> Uploaded {
+        self.import_sheet(file.as_bytes(), answers, false)
+    }
+
+    fn import_sheet(&mut self, file: &[u8], answers: &[&str], is_scripted: bool) -> Uploaded {
         let fields = answers
             .iter()
             .zip(0..)
             .fold(Fields::default(), |all, (it, index)| {
                 all.with(&format!("as:{index:03}"), it)
             });
-        let request = format!("{}\n{file}", fields.address("").trim_start_matches('?'));
-        let upload = Upload::of_sheet(request.as_bytes());
-        let mut result = Uploaded::default();
+        let request = format!("{}\n", fields.address("").trim_start_matches('?'));
+        let upload = Upload::of_sheet(&[request.as_bytes(), file].concat());
+        let mut result = Uploaded {
+            is_scripted,
+            ..Uploaded::default()
+        };
         if let Some(stop) = upload.file.stop {
             result.raised.push(stop.text);
             return result;
@@ -79,7 +93,8 @@ impl Office {
         let desk = self.desk();
         let park = desk.park();
         let conversion = match Conversion::of(sheet, park, &desk.records()) {
-            Ok(conversion) => conversion,
+            Ok(conversion) if result.is_scripted => conversion,
+            Ok(conversion) => conversion.awaiting_answers(),
             Err(refusal) => {
                 result.raised.push(refusal.what);
                 return false;
@@ -112,6 +127,11 @@ impl Office {
             .raised
             .extend(reviewed.doubts().iter().map(|it| it.text.clone()));
         result.raised.extend(step.problem.clone());
+        result
+            .guesses
+            .extend(conversion.guesses().into_iter().map(|doubt| doubt.text));
+        result.replacements =
+            Vec::from_iter(rows.clone().filter_map(|row| row.replacement.clone()));
         result.notes.extend(
             rows.flat_map(|it| it.notes.clone())
                 .chain(conversion.notes.clone()),
@@ -147,6 +167,22 @@ impl Office {
         let tenants = desk.customers.iter().filter(|it| !it.is_landlord);
         Vec::from_iter(tenants.map(|it| format!("{} {}", it.name, desk.billed(it.id, month))))
     }
+}
+
+/// What a script is warned of, given the heading of a last column and the second row's tenant.
+pub(crate) fn guesses(heading: &str, tenant: &str) -> wattle_office::review::Reviewed {
+    let file = format!(
+        "房号,租户,表号,上期读数,本期读数,电费,{heading}\n\
+         A101,铸件厂,K1,0,1000,800,35\nA102,{tenant},K2,0,300,240,20\n"
+    );
+    let sheet = wattle_files::sheet::read(file.as_bytes(), &Default::default()).unwrap();
+    let office = park();
+    let desk = office.desk();
+    let conversion = Conversion::of(&sheet, desk.park(), &desk.records()).unwrap();
+
+    let mut plan = wattle_office::plan::Plan::default();
+    plan.doubts = conversion.guesses();
+    desk.review(plan)
 }
 
 /// The bills of a sheet that needs no attention.
@@ -228,7 +264,8 @@ fn tenant_with_several_meters_gets_one_bill_and_rent_is_not_compared() {
         ,A2,0,500,0.9,450,,450\n\
         ,A3,0,200,1.2,240,,240\n";
     let mut office = park();
-    let uploaded = office.upload_sheet(file, &["column:#1=participant"]);
+    let answers = ["column:#1=participant", "row:A2=tenant", "row:A3=tenant"];
+    let uploaded = office.upload_sheet(file, &answers);
     assert_eq!(uploaded.raised, [""; 0]);
     assert_eq!(office.bills("2026-10"), ["铸件厂 1,590.00"]);
     assert_eq!(office.compare(&uploaded).counts(), (1, 0));

@@ -17,6 +17,7 @@ use wattle_office::plan::{DoubtCode, Plan, adoption, demand};
 use wattle_office::review::Reviewed;
 use wattle_office::values::ratio;
 
+use super::billing_sheet::guesses;
 use super::mistakes::check;
 use super::office::{MILL_METER, Office, SHOP_METER, accepted, at, month, price};
 
@@ -116,6 +117,8 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
     Some(match code {
         UseJump | OldPayment | PaymentAboveDebt | ImplausiblePrice | UpliftAboveLimit
         | BidTooHigh | OfferTooLow | RatioJump | PoolLimitTooHigh => return None,
+        RowPayer => guesses("水费", pick("", "面馆")),
+        ColumnRole => guesses(pick("电力管理费", "水费"), "面馆"),
         AssumedCapacity => super::utility_bill::capacity_for_ratings(pick("", "100kW")),
         FeedInPrice => super::hand_read::approval_with_exports(pick("2000", "3200")),
         UnitsAboveExport => super::solar::link_for_sale(number(9, 3) as u32),

@@ -4,6 +4,7 @@
 mod arithmetic;
 mod clerk;
 pub(crate) mod printed;
+mod shapes;
 mod truth;
 
 use std::collections::BTreeMap;
@@ -20,6 +21,7 @@ use super::derived_entries::corrections;
 use super::office::{Office, accepted, month};
 use clerk::Clerk;
 use printed::recalculate;
+use shapes::Shape;
 use truth::{COLD_STORE, DINER, MONTHS, REGIONS, SHOP, Truth};
 
 /// Each line of a bill or note is rounded to the fen, and each price to a millionth of a yuan.
@@ -61,7 +63,7 @@ fn run(seed: u64) {
     };
     println!("{}: {story:?}", place(0));
 
-    let mut clerk = Clerk::new(&truth);
+    let mut clerk = Clerk::new(&truth, Shape::of(seed));
     for month in 0..MONTHS {
         if month == 1 {
             enter_events(&truth, &mut clerk);
@@ -199,6 +201,13 @@ fn assert_papers_add_up(office: &Office, truth: &Truth, place: &str) {
             let context = format!("{place}: {}", bill.number);
             let checked = printed::recalculate_bill(&bill, desk.park().registry);
             assert_eq!(checked, Ok(()), "{context}");
+
+            let is_first = customer.invoices.invoices[0].month == invoice.month;
+            assert_eq!(
+                printed::text(&bill).contains("Previous bill |"),
+                !is_first,
+                "{context}"
+            );
 
             let mut remarks = bill.remarks();
             let is_change =

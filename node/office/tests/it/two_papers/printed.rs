@@ -110,6 +110,7 @@ pub(crate) fn recalculate_bill(bill: &Bill, registry: &Registry) -> Result<(), S
     recalculate(&document)?;
 
     let (rows, _) = printed(&document);
+    recalculate_change(&rows)?;
     for (line, row) in bill.lines(registry).iter().zip(table(&rows, "Charges")) {
         let mut on_paper = numbers(&format!("{} {}", row[1], row[2]).replace('/', " "));
         let mut on_phone = numbers(&line.formula.replace('/', " "));
@@ -120,6 +121,45 @@ pub(crate) fn recalculate_bill(bill: &Bill, registry: &Registry) -> Result<(), S
         }
     }
     Ok(())
+}
+
+/// The comparison with the bill before leads from that total to this one. Its kWh at the earlier
+/// price give one part, and this bill's kWh at the change of the price give another.
+fn recalculate_change(rows: &[Vec<String>]) -> Result<(), String> {
+    let Some(start) = rows.iter().position(|row| row[0] == "Previous bill") else {
+        return Ok(());
+    };
+    let parts = Vec::from_iter(rows[start..].iter().take_while(|row| row[1] != "CNY"));
+    let amount = |row: &Vec<String>| number(row.last().unwrap()).unwrap();
+    let total = amount(rows.iter().find(|row| row[0] == "Bill total").unwrap());
+    let purchases = rows.iter().find(|row| row[0].starts_with("· purchases"));
+    let kwh = purchases.and_then(|row| number(&row[1])).unwrap_or(0.0);
+
+    let headline = &rows[start - 1][0];
+    let sign = |text: &str| if text.contains(" less") { -1.0 } else { 1.0 };
+    let stated = sign(headline) * number(headline).unwrap_or(0.0);
+    let mut pairs = vec![
+        (total, parts.iter().copied().map(amount).sum(), 0.001),
+        (total, amount(parts[0]) + stated, 0.001),
+    ];
+    for row in &parts[1..] {
+        match numbers(&row[0])[..] {
+            [less, price] if row[0].contains('×') => {
+                pairs.push((amount(row), sign(&row[0]) * less * price, 0.006));
+            }
+            [before, now] => pairs.push((amount(row), kwh * (now - before), 0.02 + kwh * 2e-6)),
+            _ => {}
+        }
+    }
+
+    let is_wrong =
+        |(printed, own, tolerance): &&(f64, f64, f64)| (printed - own).abs() > *tolerance;
+    match pairs.iter().find(is_wrong) {
+        Some(pair) => Err(format!(
+            "the comparison does not add up: {pair:?} in {parts:?}"
+        )),
+        None => Ok(()),
+    }
 }
 
 /// A line's quantity times its price, and how far the rounding of that price can move it.

@@ -1,0 +1,166 @@
+//! The amounts that a sheet calculates itself, and those that are not for electricity.
+
+use super::super::office::Office;
+use super::park;
+
+/// The foundry and the shop share a basic fee of 1,000 and a discount of 70 CNY by their kWh.
+fn shared_by_kwh(month: u32, basic: [f64; 2]) -> String {
+    let before = f64::from(month - 10);
+    let row = |name: &str, kwh: f64, basic: f64, discount: f64| {
+        let total = kwh + basic + discount;
+        format!(
+            "{name},{},{},1,{kwh},{basic},{discount},{total}",
+            kwh * before,
+            kwh * (before + 1.0)
+        )
+    };
+    format!(
+        "2026年{month}月电费表\n租户,上月读数,本月读数,单价,电度电费,基本电费,力调电费,应付电费\n{}\n{}\n",
+        row("铸件厂", 5_000.0, basic[0], -50.0),
+        row("面馆", 2_000.0, basic[1], -20.0)
+    )
+}
+
+fn notes(office: &mut Office, file: &str, answers: &[&str]) -> String {
+    let uploaded = office.upload_sheet(file, answers);
+    assert_eq!(uploaded.raised, [""; 0]);
+    office.compare(&uploaded).notes().join(" ")
+}
+
+#[test]
+fn columns_that_explain_the_difference_are_offered_as_the_fee_and_bill_each_month() {
+    let file = shared_by_kwh(10, [714.29, 285.71]);
+    let mut office = park();
+    assert_eq!(
+        office.upload_sheet(&file, &[]).raised,
+        ["column \"力调电费\" has no known role"]
+    );
+    let uploaded = office.upload_sheet(&file, &["column:力调电费=ignore"]);
+    assert_eq!(
+        office.bills("2026-10"),
+        ["铸件厂 5,000.00", "面馆 2,000.00"]
+    );
+
+    let compared = office.compare(&uploaded);
+    let offer = compared.fee_offer().unwrap();
+    assert!(offer.text.contains("基本电费, 力调电费") && offer.text.contains("can read a fee"));
+    let options = Vec::from_iter(offer.options.iter().map(String::as_str));
+    let uploaded = office.upload_sheet(&file, &options);
+    assert_eq!(
+        office.bills("2026-10"),
+        ["铸件厂 5,664.29", "面馆 2,265.71"]
+    );
+    assert!(office.compare(&uploaded).fee_offer().is_none());
+
+    // December returns to October's fees, which is no sign of an outdated file.
+    for (month, basic, expected) in [
+        (11, [600.0, 240.0], ["铸件厂 5,550.00", "面馆 2,220.00"]),
+        (12, [714.29, 285.71], ["铸件厂 5,664.29", "面馆 2,265.71"]),
+    ] {
+        office.close(&format!("2026-{}", month - 1));
+        office.advance(if month == 11 {
+            "2026-12-02"
+        } else {
+            "2027-01-02"
+        });
+        office.use_browser();
+        assert_eq!(
+            office
+                .upload_sheet(&shared_by_kwh(month, basic), &options)
+                .raised,
+            [""; 0]
+        );
+        assert_eq!(office.bills(&format!("2026-{month}")), expected);
+    }
+}
+
+#[test]
+fn negative_fee_names_the_box_for_the_power_factor() {
+    let file = shared_by_kwh(10, [714.29, 285.71]);
+    let raised = park().upload_sheet(&file, &["column:力调电费=fee"]).raised;
+    assert!(raised[0].contains("power factor"), "{raised:?}");
+}
+
+#[test]
+fn fixed_amount_per_kwh_is_called_a_service_charge() {
+    let file = "2026年10月电费表\n租户,上月读数,本月读数,单价,电费,电力管理费,应收合计\n\
+        铸件厂,0,5003,1,5003,800.48,5803.48\n面馆,0,2000,1,2000,320,2320\n";
+    let mut office = park();
+    assert!(office.upload_sheet(file, &[]).raised[0].contains("电力管理费"));
+    let notes = notes(&mut office, file, &["column:电力管理费=ignore"]);
+    assert!(
+        notes.contains("which is 0.16") && notes.contains("service charge"),
+        "{notes}"
+    );
+    assert!(
+        notes.contains("lines 3–4") && notes.contains("not imported: 电力管理费"),
+        "{notes}"
+    );
+}
+
+#[test]
+fn rent_is_subtracted_only_from_a_total_that_includes_it() {
+    for (header, row, is_included) in [
+        ("租金,金额", "3000,3900", true),
+        ("租金,金额", "3000,900", false),
+        ("金额,租金", "3900,3000", true),
+        ("租金,应收电费", "3000,900", false),
+    ] {
+        let file =
+            format!("2026年10月\n租户,上月读数,本月读数,单价,{header}\n甲,0,1000,0.9,{row}\n");
+        let mut office = park();
+        let uploaded = office.upload_sheet(&file, &[]);
+        let compared = office.compare(&uploaded);
+        assert_eq!(compared.counts(), (1, 0), "{file}");
+        assert_eq!(
+            compared.notes().concat().contains("租金"),
+            is_included,
+            "{file}"
+        );
+    }
+}
+
+#[test]
+fn group_heading_does_not_hide_the_ratio_or_choose_the_total() {
+    let file = "2026年10月\n租户,电费,,,,,水费,,,卫生费\n租户,上月读数,本月读数,倍率,单价,金额,上月读数,本月读数,金额,\n\
+        甲,100,349,40,1.1,10956,7,19,66,100\n";
+    let mut office = park();
+    assert_eq!(
+        office.upload_sheet(file, &[]).raised,
+        ["column \"卫生费\" has no known role"]
+    );
+    assert_eq!(
+        notes(&mut office, file, &["column:卫生费=other-charge"]),
+        ""
+    );
+    assert_eq!(office.bills("2026-10"), ["甲 10,956.00"]);
+}
+
+#[test]
+fn blank_price_returns_to_the_parks_tariff() {
+    let month = |month, row| format!("2026年{month}月\n租户,上月读数,本月读数,单价\n{row}\n");
+    let mut office = park();
+    office.upload_sheet(&month(10, "甲,0,1000,0.95\n乙,0,10,0.9"), &[]);
+    office.close("2026-10");
+    office.advance("2026-12-02");
+    office.upload_sheet(&month(11, "甲,1000,2000,\n乙,10,20,0.9"), &[]);
+    assert_eq!(office.bills("2026-11"), ["甲 800.00", "乙 9.00"]);
+}
+
+#[test]
+fn tenant_list_takes_bands_without_hours_and_a_common_area_under_the_roof() {
+    let mut office = park();
+    let [table, _] = super::super::bills::two_band_prices([1.10, 0.30], 0.0);
+    office.submit(table.action(super::at("2026-10-01")).backdate("the table"));
+    let list = "participant,building,generation,connection,meter,asset,mode,profile,register (kWh),\
+        peak (kWh),valley (kWh)\n\
+        mill,1,,100kW,load,K1,periodic,flat,200,100,100\n\
+        park-operator,1,50kW,50kW,generation,K2,periodic,daylight,5,,\n\
+        park-operator,1,,20kW,load,K3,periodic,flat,5,,\n";
+    office.import_list(list, "from=2026-10-01");
+
+    let file = "2026年10月\n表号,本月读数,本月峰,本月谷\nK1,1200,700,500\nK2,105,,\nK3,55,,\n";
+    assert_eq!(office.upload_sheet(file, &[]).raised, [""; 0]);
+    assert_eq!(office.bills("2026-10"), ["mill 780.00"]);
+    assert_eq!(office.desk().park().registry.points.len(), 3);
+}
