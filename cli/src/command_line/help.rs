@@ -142,21 +142,10 @@ pub(super) fn summary(command: &Command) -> String {
 
 /// `wattle --help`, which fits a terminal of 80 by 24 characters.
 fn overview(root: &Command) -> String {
-    let roles = [
-        (
-            tr!("Tenant:"),
-            "login status usage bill pool contract buy sell",
-        ),
-        (tr!("Regulator:"), "export verify"),
-        (
-            tr!("Operator:"),
-            "study setup node registrar reading billing correct doctor",
-        ),
-    ];
     let mut lines = vec![summary(root), tr!("Usage: wattle [OPTIONS] [COMMAND]")];
-    for (role, names) in roles {
-        lines.push(role);
-        for name in names.split(' ') {
+    for role in &super::catalog::ROLES {
+        lines.push((role.title)());
+        for name in role.commands.split(' ') {
             let command = root
                 .find_subcommand(name)
                 .expect("a test prints the overview");

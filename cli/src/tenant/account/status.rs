@@ -5,7 +5,6 @@ mod text;
 use std::path::PathBuf;
 
 use serde::Serialize;
-use tr::tr;
 use wattle_checks::participant::ParticipantLabel;
 use wattle_checks::price::{PoolHistory, PriceSource};
 use wattle_client::Client;
@@ -84,7 +83,9 @@ struct Month {
 pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     if let Err(failure) = settings.urls() {
         if !output.is_json() {
-            output.print(&(), |writer| writeln!(writer, "{}", getting_started_text()))?;
+            output.print(&(), |writer| {
+                writeln!(writer, "{}", crate::command_line::catalog::first_steps())
+            })?;
         }
         return Err(failure);
     }
@@ -132,21 +133,6 @@ fn month(
         total: accounts::totals(client, tenant, (first.min(now), now))?,
         contracts: contracts::running(&contracts, tenant, now, registry),
     })
-}
-
-/// The first steps, shown when no node is named.
-fn getting_started_text() -> String {
-    [
-        tr!("Energy trading and billing for zero-carbon industrial parks"),
-        String::new(),
-        tr!("Tenant       wattle login URL (ask your park's operator for the address)"),
-        tr!("Regulator    wattle verify DIR --policy FILE"),
-        tr!("Operator     wattle park init --help"),
-        tr!("Local demo   wattle-testnet demo"),
-        tr!("Help         wattle --help"),
-        String::new(),
-    ]
-    .join("\n")
 }
 
 /// The user's key, whatever its role.

@@ -1,7 +1,7 @@
 //! `wattle trades`: what a tenant traded through the pool, contracts and orders.
 
 use tr::tr;
-use wattle_client::api::Trade;
+use wattle_client::api::{Standing, Trade};
 use wattle_formats::bill::{LineKind, Section};
 use wattle_formats::books::narrow;
 use wattle_market::interval::LocalQuarter;
@@ -12,6 +12,7 @@ use wattle_reports::trading::TradedEnergy;
 use wattle_reports::usage::{Settled, Totals};
 use wattle_words::document::Block;
 use wattle_words::table::Table;
+use wattle_words::terminal::paragraph;
 use wattle_words::{moment, shown};
 
 use crate::shared::client::accounts::current_lines;
@@ -52,6 +53,9 @@ pub(crate) fn run(
         participant,
         (first, period.1.min(park.status.next_gate)),
     )?;
+    let is_provisional = lines
+        .iter()
+        .any(|line| line.standing == Standing::Provisional);
     let settled = Vec::from_iter(
         lines
             .into_iter()
@@ -84,6 +88,12 @@ pub(crate) fn run(
             }
             figures.push((label, shown::money(total.income.abs())));
             Block::Figures(figures).write_text(writer)?;
+            if is_provisional {
+                paragraph(
+                    writer,
+                    &tr!("These figures are provisional until the final settlement."),
+                )?;
+            }
             writeln!(writer)?;
         }
         if orders.is_empty() {
