@@ -72,10 +72,16 @@ fn open_limits<K: Ord>(
 ) -> impl Iterator<Item = Price> {
     // Better orders are filled first, so none is left if the volume covers them all.
     let quantity =
-        |it: &Quote<K>| i128::from(it.quantity.0.max(0) * i64::from(is_better(it.limit)));
-    let is_covered = orders.iter().map(|it| quantity(&it.quote)).sum::<i128>() <= volume.0.into();
+        |quote: &Quote<K>| i128::from(quote.quantity.0.max(0) * i64::from(is_better(quote.limit)));
+    let is_covered = orders
+        .iter()
+        .map(|order| quantity(&order.quote))
+        .sum::<i128>()
+        <= volume.0.into();
     let orders = if is_covered { &[] } else { orders };
-    let orders = orders.iter().filter(move |it| is_better(it.quote.limit));
+    let orders = orders
+        .iter()
+        .filter(move |order| is_better(order.quote.limit));
     // Orders usually come in the order of their keys, as fills do, which saves most searches.
     let mut next = 0;
     orders.filter_map(move |MinimumQuote { quote, minimum }| {

@@ -141,7 +141,9 @@ pub fn trace(
         }
     }
     for (point, part) in share(stored, &stores) {
-        if let Some(stock) = stocks.get_mut(&point).filter(|_| part.0 > 0) {
+        if let Some(stock) = stocks.get_mut(&point)
+            && part.0 > 0
+        {
             stock.green.0 += part.0;
         }
     }

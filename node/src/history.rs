@@ -184,7 +184,7 @@ impl History {
             kept,
             months,
             storage: BundleStorage::from_environment()
-                .map_err(|it| failed(io::Error::other(it)))?,
+                .map_err(|error| failed(io::Error::other(error)))?,
             repairs: Repairs::default(),
         })
     }
@@ -196,11 +196,11 @@ impl History {
     /// [`HistoryError::File`] and [`HistoryError::Damaged`].
     pub fn restore_partials(&self) -> Result<(), HistoryError> {
         // Later committed entries have yet to arrive from the leader.
-        let there = self
+        let retained = self
             .partials
             .sizes()
             .filter(|size| *size <= self.builder.size());
-        for size in there {
+        for size in retained {
             self.write_partials(size)?;
         }
         Ok(())

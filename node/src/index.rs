@@ -175,7 +175,7 @@ impl Index {
         let genesis = (history.size() > 0).then(|| history.entry(0).ok()?);
         let offset = genesis
             .flatten()
-            .and_then(|it| utc_offset(&Entry::decode(&it).ok()?));
+            .and_then(|bytes| utc_offset(&Entry::decode(&bytes).ok()?));
         let mut index = Index {
             open: Segment::from(runs.end()),
             runs,
@@ -416,7 +416,7 @@ impl Index {
             .public_records
             .iter()
             .rev()
-            .find_map(|(entry, (_, it))| Some((*entry, it.publishes_totals()?)))?;
+            .find_map(|(entry, (_, record))| Some((*entry, record.publishes_totals()?)))?;
         is_on.then_some(entry)
     }
 
@@ -447,7 +447,10 @@ impl Index {
         let segments = self.runs.writing().chain([&self.open]);
         Offsets {
             runs: self.runs.files(),
-            recent: segments.flat_map(|it| &it.offsets).cloned().collect(),
+            recent: segments
+                .flat_map(|segment| &segment.offsets)
+                .cloned()
+                .collect(),
         }
     }
 
@@ -493,8 +496,8 @@ impl Index {
         }
     }
 
-    fn put(&mut self, kind: Kind, whose: u32, when: u64, place: u64) {
-        self.put_key(key(kind, whose, when, place), place);
+    fn put(&mut self, kind: Kind, owner: u32, time: u64, place: u64) {
+        self.put_key(key(kind, owner, time, place), place);
     }
 
     fn put_key(&mut self, key: row::Key, place: u64) {
@@ -504,9 +507,9 @@ impl Index {
         }
     }
 
-    fn put_result(&mut self, kind: Kind, when: DeliveryInterval, place: u64, outcome: &Outcome) {
+    fn put_result(&mut self, kind: Kind, time: DeliveryInterval, place: u64, outcome: &Outcome) {
         if place >= self.open.first {
-            let key = key(kind, 0, when.0, place);
+            let key = key(kind, 0, time.0, place);
             self.open.results.insert(key, outcome.encode());
         }
     }
@@ -661,22 +664,22 @@ impl Index {
         }
     }
 
-    fn take_own(&mut self, whose: u32, fact: &Fact, place: u64) {
+    fn take_own(&mut self, owner: u32, fact: &Fact, place: u64) {
         match fact {
             Fact::OrderClosed { item, filled, .. } if *filled > WattHours::ZERO => {
-                self.put(Kind::Trade, whose, item.interval.0, place);
+                self.put(Kind::Trade, owner, item.interval.0, place);
             }
-            Fact::OrderClosed { item, .. } => self.put(Kind::Lapsed, whose, item.interval.0, place),
+            Fact::OrderClosed { item, .. } => self.put(Kind::Lapsed, owner, item.interval.0, place),
             Fact::OrderMatched { item, .. } | Fact::JointFilled { item, .. } => {
-                self.put(Kind::Trade, whose, item.interval.0, place);
+                self.put(Kind::Trade, owner, item.interval.0, place);
             }
             Fact::PointSettled { interval, .. }
             | Fact::PointAdjusted { interval, .. }
             | Fact::Billing(BillingFact::Supplied { interval, .. }) => {
-                self.put(Kind::Settled, whose, interval.0, place);
+                self.put(Kind::Settled, owner, interval.0, place);
             }
             Fact::FundsMoved { .. } => {
-                self.put(Kind::Funds, whose, self.time.0, place);
+                self.put(Kind::Funds, owner, self.time.0, place);
                 if let Some(reference) = reference(&self.last_event) {
                     let hash = reference_hash(&reference);
                     self.put_key(hash_key(Kind::Reference, &hash, place), place);
@@ -688,31 +691,31 @@ impl Index {
             }
             Fact::ResidueMoved { .. } | Fact::PartyRecorded(_) => {
                 let interval = DeliveryInterval::containing(self.time);
-                self.put(Kind::Month, whose, interval.0, place);
+                self.put(Kind::Month, owner, interval.0, place);
             }
             Fact::Billing(BillingFact::Backdated(it)) => {
-                self.put(Kind::Month, whose, it.first.0, place)
+                self.put(Kind::Month, owner, it.first.0, place)
             }
             Fact::Billing(BillingFact::MeterBilled(it)) => {
                 let (_, last) = it.within_month(self.utc_offset_minutes);
-                self.put(Kind::Month, whose, last.0, place)
+                self.put(Kind::Month, owner, last.0, place)
             }
             Fact::Billing(fact) => {
                 if let Some(month) = fact.month() {
                     let now = DeliveryInterval::containing(self.time);
                     self.put(
                         Kind::Month,
-                        whose,
+                        owner,
                         self.last_of.get(&month).unwrap_or(&now).0,
                         place,
                     );
                 }
             }
-            Fact::MeteringCorrected(it) => self.put(Kind::Month, whose, it.first.0, place),
+            Fact::MeteringCorrected(it) => self.put(Kind::Month, owner, it.first.0, place),
             Fact::RegisterRestarted { interval, .. } => {
-                self.put(Kind::Month, whose, interval.0, place)
+                self.put(Kind::Month, owner, interval.0, place)
             }
-            Fact::EstimateRepaid { last, .. } => self.put(Kind::Month, whose, last.0, place),
+            Fact::EstimateRepaid { last, .. } => self.put(Kind::Month, owner, last.0, place),
             Fact::PointCharged { month, .. }
             | Fact::GridCharged { month, .. }
             | Fact::ResaleRepaid { month, .. }
@@ -720,15 +723,15 @@ impl Index {
             | Fact::DefaultCovered { month, .. }
             | Fact::GainCut { month, .. } => {
                 let last = self.last_of.get(month).copied().unwrap_or_default();
-                self.put(Kind::Month, whose, last.0, place);
+                self.put(Kind::Month, owner, last.0, place);
             }
             Fact::BundleClosed {
                 day, legs, state, ..
             } => {
-                self.put(Kind::Bundle, whose, day.0, place);
+                self.put(Kind::Bundle, owner, day.0, place);
                 if *state == BundleState::Accepted {
                     for leg in legs {
-                        self.put(Kind::Trade, whose, leg.interval.0, place);
+                        self.put(Kind::Trade, owner, leg.interval.0, place);
                     }
                 }
             }

@@ -23,7 +23,7 @@ const OUTCOME_WAIT: Duration = Duration::from_secs(15);
 pub(crate) struct Recorder {
     url: String,
     /// One event at a time.
-    desk: Mutex<Submitter>,
+    submitter: Mutex<Submitter>,
     park: Hash,
     key: SigningKey,
 }
@@ -60,7 +60,7 @@ impl Recorder {
         };
         let url = own_url(api, config.tls.is_some());
         Ok(Some(Recorder {
-            desk: Mutex::new(Submitter {
+            submitter: Mutex::new(Submitter {
                 own: client_of(&url)?,
                 outbox: outbox(config.data_dir.join("events"))?,
             }),
@@ -84,8 +84,11 @@ impl Recorder {
     /// [`RecordError`].
     pub(crate) fn record(&self, action: Action) -> Result<(), RecordError> {
         // The outbox is consistent between calls, even if another thread panicked.
-        let desk = self.desk.lock().unwrap_or_else(PoisonError::into_inner);
-        let Submitter { own, outbox } = &*desk;
+        let submitter = self
+            .submitter
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        let Submitter { own, outbox } = &*submitter;
         let sender = Sender::new(own, outbox, self.park).with_patience(OUTCOME_WAIT);
         // Earlier events must have an outcome before a new one is signed.
         sender.send_waiting(&self.key)?;

@@ -198,7 +198,8 @@ impl Storage {
         batch: WriteBatch,
         is_hash_of: impl Fn(&Hash, &[u8]) -> bool,
     ) {
-        let mut hashes = Vec::from_iter(batch.receipts_added.iter().map(|it| it.event)).into_iter();
+        let mut hashes =
+            Vec::from_iter(batch.receipts_added.iter().map(|receipt| receipt.event)).into_iter();
         for change in Change::all(batch) {
             if let Change::Entry(entry) = &change {
                 assert!(
@@ -210,7 +211,7 @@ impl Storage {
             change.write(&mut self.waiting);
             match change {
                 Change::Promise(pending) => {
-                    let hash = hashes.find(|it| is_hash_of(it, &pending.event));
+                    let hash = hashes.find(|hash| is_hash_of(hash, &pending.event));
                     self.known.promise(pending, hash);
                 }
                 change => self.known.take(change),

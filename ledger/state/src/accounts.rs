@@ -242,8 +242,11 @@ impl State {
         if self.registry.members().edition() < REGISTER_RULES || !self.is_seller(participant) {
             return free;
         }
-        let open = self.months.accounts().filter(|it| it.0.1 == participant);
-        let billed = balance - open.flat_map(|it| it.1.postings).sum::<i128>();
+        let open = self
+            .months
+            .accounts()
+            .filter(|account| account.0.1 == participant);
+        let billed = balance - open.flat_map(|account| account.1.postings).sum::<i128>();
         free.max(match account.reserved {
             Money::ZERO => billed,
             _ => billed.min(account.available()),

@@ -102,8 +102,11 @@ impl Browsers {
                 && registry
                     .keys()
                     .get(key)
-                    .is_some_and(|it| it.role == role && it.revoked.is_none())
-                && row.authorities.iter().all(|it| it.terms.limits.is_valid());
+                    .is_some_and(|record| record.role == role && record.revoked.is_none())
+                && row
+                    .authorities
+                    .iter()
+                    .all(|authority| authority.terms.limits.is_valid());
             require(
                 table_number::BROWSER_KEYS,
                 holds,

@@ -636,9 +636,9 @@ impl Ledger {
             ..
         } = leaves;
         for (index, leaf) in leaves.iter().enumerate() {
-            let equal = recorded.get(index).filter(|it| it.bytes() == leaf);
+            let equal = recorded.get(index).filter(|known| known.bytes() == leaf);
             self.tree
-                .push(equal.map_or_else(|| leaf_hash(leaf), |it| it.hash()));
+                .push(equal.map_or_else(|| leaf_hash(leaf), |known| known.hash()));
         }
         self.state.clock_mut().leaves = self.tree.size();
         Applied {

@@ -428,7 +428,11 @@ impl State {
     /// order.
     pub fn energies(&self, interval: DeliveryInterval) -> Energies<'_> {
         Energies {
-            fair: self.fair_from().filter(|_| self.is_fair(interval)),
+            fair: if self.is_fair(interval) {
+                self.fair_from()
+            } else {
+                None
+            },
             ..self.readings.energies(interval)
         }
     }

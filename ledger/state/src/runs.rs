@@ -239,8 +239,8 @@ impl State {
     /// settlement is pending. Empty if no inputs are stored.
     pub fn provisional_lines(&self, interval: DeliveryInterval) -> Points<PointSettlement> {
         let run = self.provisional_run(interval);
-        let settled = run.and_then(|it| it.settle(&it.deliveries()).ok());
-        settled.map_or_else(Points::new, |it| it.points)
+        let settled = run.and_then(|run| run.settle(&run.deliveries()).ok());
+        settled.map_or_else(Points::new, |settlement| settlement.points)
     }
 
     pub(crate) fn initial_inputs(&self, interval: DeliveryInterval) -> Points<PointInput> {
@@ -323,7 +323,7 @@ impl State {
         course.adjusted += u32::from(outcome == Outcome::Adjusted);
         let day = LocalQuarter::of(interval, offset);
         if LocalQuarter::of(course.next, offset).month == day.month
-            && locked.is_none_or(|it| interval < it.last)
+            && locked.is_none_or(|locked| interval < locked.last)
         {
             return false;
         }

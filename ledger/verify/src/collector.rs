@@ -58,7 +58,7 @@ impl MonthCollector {
             ..
         } = self.clone();
         state.observe(&mut inputs, &books, &drafts);
-        for (participant, fact) in drafts.iter().flat_map(|it| &it.facts) {
+        for (participant, fact) in drafts.iter().flat_map(|draft| &draft.facts) {
             books.read(*participant, fact);
         }
         books.unexplained_entries(&inputs)
@@ -73,9 +73,9 @@ impl MonthCollector {
         let whole = self
             .books
             .closes()
-            .find(|it| it.period.0 >= self.whole_from);
+            .find(|close| close.period.0 >= self.whole_from);
         self.books.reconcile(&self.inputs, table_month, |month| {
-            whole.is_some_and(|first| first.month <= month) && only.is_none_or(|it| it == month)
+            whole.is_some_and(|first| first.month <= month) && only.is_none_or(|only| only == month)
         })
     }
 }

@@ -59,7 +59,7 @@ impl Coverage {
         let metering = self.corrections.iter().flatten().map(|change| change.event);
         let events: Set<u64> = metering
             .chain(self.backdated().map(|change| change.event))
-            .filter(|it| !self.first_entries.contains(it))
+            .filter(|event| !self.first_entries.contains(event))
             .collect();
         let notes = self.billing.as_ref().map_or(0, |record| record.notes.len());
         events.len() + notes + self.restated_factors.len()
@@ -74,16 +74,15 @@ impl Coverage {
         &self,
     ) -> impl Iterator<Item = (RangeInclusive<DeliveryInterval>, Option<PointId>)> {
         // A main meter's correction has no point and changes no bill.
-        let metering = self
-            .corrections
-            .iter()
-            .flatten()
-            .filter(|it| it.point.is_some() && !self.first_entries.contains(&it.event));
-        let metering = metering.map(|it| (it.first..=it.last, it.point));
+        let metering = self.corrections.iter().flatten().filter(|correction| {
+            correction.point.is_some() && !self.first_entries.contains(&correction.event)
+        });
+        let metering =
+            metering.map(|correction| (correction.first..=correction.last, correction.point));
         let backdated = self
             .backdated()
-            .filter(|it| !self.first_entries.contains(&it.event));
-        metering.chain(backdated.map(|it| (it.first..=it.last, it.point)))
+            .filter(|change| !self.first_entries.contains(&change.event));
+        metering.chain(backdated.map(|change| (change.first..=change.last, change.point)))
     }
 
     pub(crate) fn note_billing(&mut self, fact: &Fact) {
@@ -97,7 +96,7 @@ impl Coverage {
             .corrected_ranges()
             .filter(|(intervals, _)| intervals.contains(&run.interval));
         let is_own = points
-            .map(|(_, point)| point.is_none_or(|it| it == run.point))
+            .map(|(_, point)| point.is_none_or(|point| point == run.point))
             .max();
         let (Some(is_own), true) = (is_own, run.is_adjustment) else {
             return;

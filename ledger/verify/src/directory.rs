@@ -151,7 +151,7 @@ impl Source for Directory {
         };
         let names = paths
             .iter()
-            .map(|it| name(it).unwrap_or_else(|| it.clone()));
+            .map(|path| name(path).unwrap_or_else(|| path.clone()));
         let mut names: Vec<String> = names.collect();
         names.sort();
         Ok(names)

@@ -66,7 +66,10 @@ pub(crate) fn check_batch(leaves: &[Leaf], findings: &mut Findings) {
         }
     }
     // An invalid leaf would make every sum wrong, so only that leaf is reported.
-    for day in days.values().filter(|_| is_sound) {
+    if !is_sound {
+        return;
+    }
+    for day in days.values() {
         if let Err(reason) = day.check() {
             findings.fail(Claim::Trades, Some(day.index), reason);
         }

@@ -128,12 +128,22 @@ pub fn verify_collected(
             discarded = kept.and_then(|kept| recovery::discards_ledger(source, &kept.ledger));
             let known = PriorResults {
                 earlier: options.earlier,
-                resumed: options.resumed.filter(|_| discarded.is_none()),
+                resumed: if discarded.is_none() {
+                    options.resumed
+                } else {
+                    None
+                },
             };
 
-            let collected = collected.zip(known.resumed.as_ref().map(|it| it.ledger.size()));
+            let collected =
+                collected.zip(known.resumed.as_ref().map(|resumed| resumed.ledger.size()));
             let start = start::find(source, &checkpoint, known, &mut findings);
-            let begin = (start, options.at, month, collected);
+            let begin = walk::PassOptions {
+                start,
+                stop: options.at,
+                month,
+                collected,
+            };
             let walked = walk::walk(source, &checkpoint, begin, progress, &mut findings);
 
             if findings.newer.is_none() {
@@ -154,7 +164,9 @@ pub fn verify_collected(
                     history,
                 )
             });
-            if let Some(voters) = voters.as_ref().filter(|_| !is_satisfied) {
+            if let Some(voters) = voters.as_ref()
+                && !is_satisfied
+            {
                 findings.add(Claim::Quorum, voter_change_note(voters));
             }
 
@@ -186,7 +198,7 @@ pub fn verify_collected(
     }
 
     let holds = report.is_ok();
-    if let Some(state) = ledger.as_ref().filter(|_| holds).map(Ledger::state) {
+    if holds && let Some(state) = ledger.as_ref().map(Ledger::state) {
         let summary = &mut report.summary;
         let open = LocalMonth::of(state.clock().next_settlement, summary.utc_offset_minutes);
         summary
@@ -195,8 +207,8 @@ pub fn verify_collected(
     }
     Verified {
         report,
-        ledger: ledger.filter(|_| holds),
-        note: checked.filter(|_| holds),
+        ledger: if holds { ledger } else { None },
+        note: if holds { checked } else { None },
     }
 }
 

@@ -37,7 +37,12 @@ pub fn verify_prefix(
     let walked = walk::walk(
         source,
         end,
-        (start, None, None, None),
+        walk::PassOptions {
+            start,
+            stop: None,
+            month: None,
+            collected: None,
+        },
         progress,
         &mut findings,
     );
@@ -45,8 +50,13 @@ pub fn verify_prefix(
     let open = findings
         .into_claims()
         .into_iter()
-        .filter(|it| it.status != Status::Ok);
-    match open.min_by_key(|it| (it.status != Status::Failed, it.entry.unwrap_or(u64::MAX))) {
+        .filter(|claim| claim.status != Status::Ok);
+    match open.min_by_key(|claim| {
+        (
+            claim.status != Status::Failed,
+            claim.entry.unwrap_or(u64::MAX),
+        )
+    }) {
         Some(finding) => Err(finding),
         None => Ok(walked
             .ledger

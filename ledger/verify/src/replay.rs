@@ -88,9 +88,12 @@ impl Replay {
     }
 
     pub(crate) fn batch(&mut self, leaves: &[Leaf]) {
-        let Some(first) = leaves.first().filter(|_| !self.stopped) else {
+        let Some(first) = leaves.first() else {
             return;
         };
+        if self.stopped {
+            return;
+        }
         let entries = leaves.iter().map(|leaf| &leaf.entry);
         let recorded: Vec<&HashedLeaf> = leaves.iter().map(|leaf| &leaf.raw).collect();
         let applied = match self.ledger.replay_hashed(entries, &recorded) {

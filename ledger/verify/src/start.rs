@@ -107,11 +107,11 @@ pub(super) fn find(
         let compared = compared
             .as_ref()
             .map(|(kept, unchecked)| (kept, *unchecked));
-        for earlier in compared
+        for (earlier, unchecked) in compared
             .into_iter()
             .chain(known.earlier.map(|kept| (kept, 0)))
         {
-            continues(source, checkpoint, first, earlier, findings)?;
+            continues(source, checkpoint, first, earlier, unchecked, findings)?;
         }
         Ok(start)
     });
@@ -239,7 +239,8 @@ fn continues(
     source: &dyn Source,
     checkpoint: &Checkpoint,
     first: u64,
-    (earlier, unchecked): (&Checkpoint, u64),
+    earlier: &Checkpoint,
+    unchecked: u64,
     findings: &mut Findings,
 ) -> Result<(), Fault> {
     let history = |reason: Reason| Err((Claim::History, reason));

@@ -395,7 +395,7 @@ impl Summary {
             && let Some(restated) = record.restated_factor()
             && self
                 .month
-                .is_none_or(|it| it.0 / 12 == u32::from(restated.year))
+                .is_none_or(|month| month.0 / 12 == u32::from(restated.year))
         {
             self.coverage.restated_factors.push((event, restated));
         }

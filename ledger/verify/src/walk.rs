@@ -44,14 +44,15 @@ pub(crate) struct PassResult {
 /// A log size, and a callback that takes a snapshot at that size. It does not affect the findings.
 pub(crate) type Stop<'a> = (u64, &'a mut dyn FnMut(&mut Ledger));
 
-/// A pass's start, its snapshot callback, the month to total, and any months already collected,
-/// with the log size at which they were collected.
-pub(crate) type PassOptions<'a> = (
-    Start,
-    Option<Stop<'a>>,
-    Option<LocalMonth>,
-    Option<(MonthCollector, u64)>,
-);
+/// Where a pass starts, and what it does besides checking.
+pub(crate) struct PassOptions<'a> {
+    pub(crate) start: Start,
+    pub(crate) stop: Option<Stop<'a>>,
+    /// The month to which the totals are limited.
+    pub(crate) month: Option<LocalMonth>,
+    /// The months that are already collected, and the log size at which they were.
+    pub(crate) collected: Option<(MonthCollector, u64)>,
+}
 
 /// The checks and totals that consume the leaves after the genesis.
 struct Readers {
@@ -74,10 +75,16 @@ struct Readers {
 pub(crate) fn walk(
     source: &dyn Source,
     checkpoint: &Checkpoint,
-    (start, stop, month, collected): PassOptions<'_>,
+    options: PassOptions<'_>,
     progress: &mut dyn FnMut(Progress),
     findings: &mut Findings,
 ) -> PassResult {
+    let PassOptions {
+        start,
+        stop,
+        month,
+        collected,
+    } = options;
     let Some(begun) = begin(source, checkpoint, start, findings) else {
         let reason = "the opening state is missing";
         findings.stop(&Claim::ON_LEAVES, reason);

@@ -138,7 +138,9 @@ impl<'a, K: Ord + Clone> IntervalAuction<'a, K> {
             (None, None) => has_legs.then_some((neutral, neutral)),
         };
         let mut price = limits.map(|(ask, bid)| midpoint_price(ask, bid));
-        if let Some(price) = price.as_mut().filter(|_| self.is_clamped) {
+        if let Some(price) = price.as_mut()
+            && self.is_clamped
+        {
             *price = asks.best_left().map_or(*price, |left| left.min(*price));
             *price = bids.best_left().map_or(*price, |left| left.max(*price));
         }

@@ -70,7 +70,7 @@ pub(super) fn assign(
 fn assign_untraded(solar: &SolarRules, lines: &mut Points<PointSettlement>) -> i64 {
     let all =
         |of: fn(&PointSettlement) -> WattHours| Vec::from_iter(lines.values().map(of).enumerate());
-    let needs = all(|it| it.unmatched.need);
+    let needs = all(|line| line.unmatched.need);
     let stayed = metered::untraded_solar(lines.values()).min(sum(&needs).into());
     if stayed == 0 {
         return 0;
@@ -78,7 +78,7 @@ fn assign_untraded(solar: &SolarRules, lines: &mut Points<PointSettlement>) -> i
 
     // It is at most the sum of the needs.
     let stayed = WattHours(stayed as i64);
-    let mut offered = share(stayed, &all(|it| it.unmatched.green));
+    let mut offered = share(stayed, &all(|line| line.unmatched.green));
     let mut used = share(stayed, &needs);
     for ((point, line), ((_, offered), (_, used))) in
         lines.iter().zip(offered.iter_mut().zip(&mut used))

@@ -35,7 +35,7 @@ impl EstimateLimits {
         let retail = points.values().map(|input| input.terms.retail);
         let feed_in = points
             .keys()
-            .map(|it| self.solar.terms_of(*it, park).feed_in);
+            .map(|point| self.solar.terms_of(*point, park).feed_in);
         let lines = retail.zip(settlement.points.values());
         let mut parts = metered::deductions(rule, park, lines, feed_in, self.solar.is_active)?;
         for (part, (point, _)) in parts.iter_mut().zip(points.iter()) {

@@ -65,12 +65,16 @@ pub fn check_under(
     }
     check_energy(rule, settlement)?;
     let lowest = points.values().map(|input| input.terms.retail).min();
-    let lowest = lowest.filter(|_| rule.has_valley_deduction());
-    let lowest = lowest.map(|it| {
+    let lowest = if rule.has_valley_deduction() {
+        lowest
+    } else {
+        None
+    };
+    let lowest = lowest.map(|price| {
         if solar.is_active {
-            it.max(Price::ZERO)
+            price.max(Price::ZERO)
         } else {
-            it
+            price
         }
     });
     let postings = PostingSums::of(settlement)?;
@@ -84,7 +88,7 @@ pub fn check_under(
         }
 
         let own = solar.terms_of(*point, park);
-        let deduction_max = Price(lowest.map_or(0, |it| own.feed_in.0 - it.0).max(0));
+        let deduction_max = Price(lowest.map_or(0, |lowest| own.feed_in.0 - lowest.0).max(0));
         check_credit(&own, deduction_max, settlement, *point, input, settled)?;
     }
     check_balancing(park, settlement, postings.of_balancing)?;

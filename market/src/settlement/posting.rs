@@ -89,13 +89,13 @@ pub fn differences(earlier: &[Posting], later: &[Posting]) -> Option<Vec<Posting
             sign * i128::from(posting.amount.0),
         )
     };
-    let mut rows = Vec::from_iter(later.iter().map(|it| row(it, 1)));
-    rows.extend(earlier.iter().map(|it| row(it, -1)));
+    let mut rows = Vec::from_iter(later.iter().map(|posting| row(posting, 1)));
+    rows.extend(earlier.iter().map(|posting| row(posting, -1)));
     // The postings come in long ascending runs, which a stable sort merges.
     rows.sort_by_key(|(key, _)| *key);
 
     rows.chunk_by(|a, b| a.0 == b.0)
-        .map(|same| (same[0].0, same.iter().map(|it| it.1).sum::<i128>()))
+        .map(|same| (same[0].0, same.iter().map(|row| row.1).sum::<i128>()))
         .filter(|(_, amount)| *amount != 0)
         .map(|((kind, account), amount)| {
             let amount = Money(i64::try_from(amount).ok()?);

@@ -50,26 +50,32 @@ impl OwnFeedIn {
 impl ParkTerms {
     /// fᵢ: a plant's `own` feed-in price within f0 and f, or f if it has none.
     pub fn feed_in_of(&self, own: Option<Price>) -> Price {
-        own.map_or(self.feed_in, |it| it.max(self.export).min(self.feed_in))
+        own.map_or(self.feed_in, |price| {
+            price.max(self.export).min(self.feed_in)
+        })
     }
 }
 
 impl SolarRules {
     fn own(&self, point: PointId) -> Option<&OwnFeedIn> {
-        let place = self.feed_in.binary_search_by_key(&point, |it| it.point);
-        place.ok().map(|it| &self.feed_in[it])
+        let place = self.feed_in.binary_search_by_key(&point, |own| own.point);
+        place.ok().map(|place| &self.feed_in[place])
     }
 
     /// The park's prices as they apply to one point.
     pub fn terms_of(&self, point: PointId, park: &ParkTerms) -> ParkTerms {
         ParkTerms {
-            feed_in: park.feed_in_of(self.own(point).map(|it| it.price)),
+            feed_in: park.feed_in_of(self.own(point).map(|own| own.price)),
             ..*park
         }
     }
 
     /// The price at which a point offers its solar energy in the pool.
     pub(super) fn ask(&self, point: PointId, park: &ParkTerms) -> Price {
-        park.feed_in_of(self.own(point).filter(|it| it.is_quoted).map(|it| it.price))
+        park.feed_in_of(
+            self.own(point)
+                .filter(|own| own.is_quoted)
+                .map(|own| own.price),
+        )
     }
 }

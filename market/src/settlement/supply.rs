@@ -100,8 +100,11 @@ pub fn uncontracted(surplus: WattHours, plant: PointId, contracts: &[Supply]) ->
     let whole = i128::from(surplus.0);
     let taken = |contract: &Supply| {
         let keys = |only_active: bool| -> i128 {
-            let buyers = contract.buyers.iter().filter(|it| it.2 || !only_active);
-            buyers.map(|it| i128::from(it.1)).sum()
+            let buyers = contract
+                .buyers
+                .iter()
+                .filter(|buyer| buyer.2 || !only_active);
+            buyers.map(|buyer| i128::from(buyer.1)).sum()
         };
         match contract.sharing {
             Sharing::Static => whole * keys(true) / keys(false).max(1),
@@ -109,7 +112,7 @@ pub fn uncontracted(surplus: WattHours, plant: PointId, contracts: &[Supply]) ->
         }
     };
 
-    let own = contracts.iter().filter(|it| it.plant == plant);
+    let own = contracts.iter().filter(|contract| contract.plant == plant);
     let left = whole - own.map(taken).sum::<i128>();
     WattHours(i64::try_from(left.max(0)).unwrap_or(surplus.0))
 }
@@ -170,7 +173,7 @@ pub fn deliveries_under(
         let prices: Vec<_> = supply
             .buyers
             .iter()
-            .map(|(buyer, _, is_active)| price(buyer).filter(|_| *is_active))
+            .map(|(buyer, _, is_active)| if *is_active { price(buyer) } else { None })
             .collect();
 
         let weights =

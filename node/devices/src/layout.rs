@@ -141,7 +141,7 @@ impl Layout {
         for (at, words) in texts.chain(values) {
             if !(1..=REQUEST_REGISTERS_MAX).contains(&words) || at.checked_add(words).is_none() {
                 return Err(tr!(
-                    "invalid range of {words} registers starting at {at}; read 1 to {WORDS_MOST} \
+                    "invalid range of {words} registers starting at {at}; read 1 to {words_max} \
                      registers below address 65535",
                     words,
                     at,

@@ -217,7 +217,7 @@ impl Profile {
             && !(1..=REQUEST_REGISTERS_MAX).contains(&recognize.words)
         {
             return Err(tr!(
-                "`recognize` must read 1 to {WORDS_MOST} words",
+                "`recognize` must read 1 to {words_max} words",
                 REQUEST_REGISTERS_MAX
             ));
         }

@@ -38,14 +38,17 @@ impl LockDetector {
     /// Call it after each batch. Returns the month that the batch has locked, and its closing time.
     pub fn observe(&mut self, ledger: &Ledger) -> Option<(LocalMonth, Timestamp)> {
         let closes = ledger.state().clock().time.plus_millis(LOCK_MS);
-        let lock = ledger.state().next_close().filter(|it| it.1 == closes)?;
+        let lock = ledger
+            .state()
+            .next_close()
+            .filter(|close| close.1 == closes)?;
         (self.latest.replace(lock) != Some(lock)).then_some(lock)
     }
 }
 
 impl Byproducts {
     pub(crate) fn keep_event_hashes(&mut self, applied: &Applied) {
-        for recorded in applied.outcomes.iter().flat_map(|it| &it.result) {
+        for recorded in applied.outcomes.iter().flat_map(|outcome| &outcome.result) {
             // A repeated event has the outcome of its earlier leaf.
             if self
                 .events
@@ -85,7 +88,9 @@ impl Replica {
     /// The hash of the event in a leaf, if the event was applied recently.
     pub fn recent_event_hash(&self, leaf: u64) -> Option<Hash> {
         let events = &self.byproducts.events;
-        let place = events.binary_search_by_key(&leaf, |(it, _)| *it).ok()?;
+        let place = events
+            .binary_search_by_key(&leaf, |(known, _)| *known)
+            .ok()?;
         events.get(place).map(|(_, hash)| *hash)
     }
 
@@ -93,6 +98,6 @@ impl Replica {
     pub fn has_promised(&self, hash: &Hash, bytes: &[u8]) -> bool {
         self.pending
             .event(hash)
-            .is_some_and(|it| it.bytes() == bytes)
+            .is_some_and(|event| event.bytes() == bytes)
     }
 }

@@ -165,7 +165,7 @@ impl Replica {
             asked: manifest.from,
             manifest,
             tree,
-            batch_bytes: batch.iter().map(|it| it.bytes().len()).sum(),
+            batch_bytes: batch.iter().map(|event| event.bytes().len()).sum(),
             batch,
             ticks: 0,
             patience_ticks: self.election_ticks,
@@ -202,7 +202,10 @@ impl Replica {
         let seals = head.seals.iter();
         let seals = seals.map(|seal| Checkpoint::new(origin.clone(), seal.size, seal.root).ok());
         let may_resume = is_needed && is_own && !self.is_resumed && !self.outbox.is_stopped();
-        let Some(seals) = seals.collect::<Option<Vec<_>>>().filter(|_| may_resume) else {
+        if !may_resume {
+            return false;
+        }
+        let Some(seals) = seals.collect::<Option<Vec<_>>>() else {
             return false;
         };
         self.outbox.take_leaves(&mut |_, _| {});

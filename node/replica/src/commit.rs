@@ -51,7 +51,9 @@ impl Replica {
         }
         assert_eq!(applied.first, first, "leaves follow those that are there");
 
-        if let Some(refusal) = applied.refused.take().filter(|_| self.is_resumed) {
+        if let Some(refusal) = applied.refused.take()
+            && self.is_resumed
+        {
             let alarm = Alarm::BatchRefused {
                 index: entry.index,
                 reason: refusal.to_string(),
@@ -77,7 +79,9 @@ impl Replica {
         if is_used_again {
             self.report_sequence_reuses(&entry.data);
         }
-        if let Some(size) = sealed.filter(|_| self.is_resumed) {
+        if let Some(size) = sealed
+            && self.is_resumed
+        {
             self.sealing.sign(size, now, &mut self.outbox);
         }
     }

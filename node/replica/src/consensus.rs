@@ -36,7 +36,7 @@ pub(crate) struct ElectionTiming {
 pub(crate) struct Consensus {
     raw: RawNode<Window>,
     node: NodeId,
-    pace: ElectionTiming,
+    timing: ElectionTiming,
     working: bool,
     /// The remaining ticks during which this node does not campaign.
     resting_ticks: usize,
@@ -83,14 +83,14 @@ impl Consensus {
     /// Starts Raft from durable state. Committed entries after `applied` are delivered again.
     pub(crate) fn new(
         node: NodeId,
-        pace: ElectionTiming,
+        timing: ElectionTiming,
         window: Window,
         applied: u64,
     ) -> Result<Consensus, raft::Error> {
         let config = raft::Config {
             id: node.0,
-            election_tick: pace.election_ticks,
-            heartbeat_tick: pace.heartbeat_ticks,
+            election_tick: timing.election_ticks,
+            heartbeat_tick: timing.heartbeat_ticks,
             applied,
             max_size_per_msg: APPEND_BYTES_MAX,
             max_inflight_msgs: APPENDS_IN_FLIGHT_MAX,
@@ -106,7 +106,7 @@ impl Consensus {
         let mut consensus = Consensus {
             raw,
             node,
-            pace,
+            timing,
             working: false,
             resting_ticks: 0,
             offered: Vec::new(),
@@ -130,7 +130,7 @@ impl Consensus {
     pub(crate) fn resign(&mut self) {
         let term = self.raw.raft.term;
         self.raw.raft.become_follower(term, 0);
-        self.resting_ticks = 2 * self.pace.election_ticks;
+        self.resting_ticks = 2 * self.timing.election_ticks;
         self.set_timeout();
     }
 
@@ -422,8 +422,9 @@ impl Consensus {
         let progress = self.raw.raft.prs().get(message.to.0);
         // Raft would ignore an answer that confirms only what it knows already.
         let is_probe = message.kind == RaftKind::Append
-            && progress
-                .is_some_and(|it| it.state == ProgressState::Probe && it.matched < message.index);
+            && progress.is_some_and(|progress| {
+                progress.state == ProgressState::Probe && progress.matched < message.index
+            });
 
         let probe = (message.term, message.index);
         if is_probe && self.probes.insert(message.to, probe) == Some(probe) {
@@ -440,8 +441,8 @@ impl Consensus {
     fn set_timeout(&mut self) {
         let campaign = (self.raw.raft.term, self.raw.raft.state);
         let ticks = timeout_ticks(
-            self.pace.seed,
-            self.pace.election_ticks,
+            self.timing.seed,
+            self.timing.election_ticks,
             self.node,
             campaign,
         );

@@ -175,7 +175,10 @@ impl PendingEvents {
         let mut round_bytes = 0;
         let mut message_bytes = 0;
         let mut last = self.sent;
-        for (hash, promise) in self.iter_after(self.sent).filter(|(_, it)| it.is_due) {
+        for (hash, promise) in self
+            .iter_after(self.sent)
+            .filter(|(_, promise)| promise.is_due)
+        {
             let bytes = promise.event.bytes();
             round_bytes += bytes.len();
             if round_bytes > RESEND_BYTES_MAX {

@@ -583,7 +583,11 @@ impl Replica {
     pub fn leader(&self) -> Option<NodeId> {
         // A removed node hears of no further elections, so its last known leader is stale.
         let is_member = self.ledger.members().standing(self.node).is_some();
-        self.consensus.leader().filter(|_| is_member)
+        if is_member {
+            self.consensus.leader()
+        } else {
+            None
+        }
     }
 
     /// The present term.

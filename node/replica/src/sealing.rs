@@ -176,7 +176,9 @@ impl Sealing {
     /// Records a new seal in the ledger, without signing it.
     pub(crate) fn on_seal(&mut self, checkpoint: Checkpoint, outbox: &mut Outbox) {
         let size = checkpoint.size();
-        if let Some(head) = self.signed.filter(|_| !self.confirmed) {
+        if let Some(head) = self.signed
+            && !self.confirmed
+        {
             let contradicts = size == head.size && *checkpoint.root() != head.root;
             if contradicts || size > head.size {
                 outbox.push(Output::Stop {
@@ -205,7 +207,9 @@ impl Sealing {
             };
             let signed = early.remove(&size);
             early.retain(|early_size, _| *early_size > size);
-            if let Some(signed) = signed.filter(|_| self.voter(size, peer).is_some()) {
+            if let Some(signed) = signed
+                && self.voter(size, peer).is_some()
+            {
                 self.compare(peer, signed, outbox);
             }
         }
@@ -216,9 +220,12 @@ impl Sealing {
     /// before.
     pub(crate) fn sign(&mut self, size: u64, now: Timestamp, outbox: &mut Outbox) {
         let votes = self.voter(size, self.node).is_some();
-        let Some(seal) = self.seals.get_mut(&size).filter(|_| votes) else {
+        let Some(seal) = self.seals.get_mut(&size) else {
             return;
         };
+        if !votes {
+            return;
+        }
         if outbox.is_stopped() || self.signed.is_some_and(|head| size < head.size) {
             return;
         }
@@ -431,9 +438,13 @@ impl Sealing {
                 .or_default()
                 .insert(*node, *signed);
         }
-        let Some(seal) = self.seals.get(&size).filter(|_| !others.is_empty()) else {
+        let Some(seal) = self.seals.get(&size) else {
             return;
         };
+        if others.is_empty() {
+            return;
+        }
+
         let own = self.note(&seal.checkpoint, &seal.voters, &seal.signatures);
         let known = policy(&self.genesis, &seal.voters);
         for (root, signatures) in others {

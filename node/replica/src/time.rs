@@ -215,7 +215,10 @@ impl Replica {
             && (self.hold(now).is_some() || self.fit(now) == ClockAgreement::Behind)
             && self.month_close().is_none_or(|close| due < close);
         let is_gap = self.fit(now) == ClockAgreement::Gap;
-        let guard = self.time.as_mut().filter(|_| is_needed)?;
+        if !is_needed {
+            return None;
+        }
+        let guard = self.time.as_mut()?;
         if is_gap && guard.sealed == Timestamp(0) {
             // The gap may not be real, and an immediate seal would then be ahead of real time.
             guard.sealed = now.minus_millis(SEAL_INTERVAL_MS);
@@ -324,9 +327,12 @@ impl Replica {
     fn note_outage(&mut self, now: Timestamp) {
         let fit = self.fit(now);
         let overdue_ms = self.overdue_ms(now);
-        let Some(guard) = self.time.as_mut().filter(|_| overdue_ms > SKEW_MS) else {
+        let Some(guard) = self.time.as_mut() else {
             return;
         };
+        if overdue_ms <= SKEW_MS {
+            return;
+        }
         match fit {
             ClockAgreement::Outage => guard.outages.ended = now,
             ClockAgreement::InStep => {}
@@ -380,9 +386,10 @@ impl Replica {
         let state = self.ledger.state();
         let is_frozen =
             |month| matches!(state.month_status(month), Some(MonthStatus::Locked { .. }));
-        state
-            .month_close_at()
-            .filter(|_| !state.oldest_open_month().is_some_and(is_frozen))
+        if state.oldest_open_month().is_some_and(is_frozen) {
+            return None;
+        }
+        state.month_close_at()
     }
 
     pub(crate) fn ledger_time(&self) -> Timestamp {

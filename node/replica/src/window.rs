@@ -222,11 +222,12 @@ impl Storage for Window {
     fn snapshot(&self, request_index: u64, to: u64) -> raft::Result<Snapshot> {
         let offer = self
             .offer
-            .filter(|offer| offer.entry.index >= request_index.max(1))
-            .filter(|_| self.roster.contains(NodeId(to)));
+            .filter(|offer| offer.entry.index >= request_index.max(1));
         match offer {
-            Some(offer) => Ok(raft_snapshot(offer.entry, &self.roster)),
-            None => Err(raft::Error::Store(
+            Some(offer) if self.roster.contains(NodeId(to)) => {
+                Ok(raft_snapshot(offer.entry, &self.roster))
+            }
+            _ => Err(raft::Error::Store(
                 StorageError::SnapshotTemporarilyUnavailable,
             )),
         }

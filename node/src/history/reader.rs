@@ -45,9 +45,12 @@ impl HistoryReader {
         if let Some(bytes) = storage::read(&self.folder, path)? {
             return Ok(Some(bytes));
         }
-        let Some(full) = path.full().filter(|_| !path.is_full()) else {
+        let Some(full) = path.full() else {
             return Ok(None);
         };
+        if path.is_full() {
+            return Ok(None);
+        }
         for _ in 0..READ_ATTEMPTS_MAX {
             if let Some(bytes) = storage::read(&self.folder, &full)? {
                 return Ok(truncate(bytes, path));

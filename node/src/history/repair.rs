@@ -70,8 +70,11 @@ impl History {
 
     /// What the published checkpoint's partial files must contain, as far as that is in memory.
     pub(crate) fn published_partials(&self) -> Vec<TileFile> {
+        if self.published > self.size() {
+            return Vec::new();
+        }
         let open = self.open_files();
-        let paths = partials_of(self.published).filter(|_| self.published <= self.size());
+        let paths = partials_of(self.published);
         paths.filter_map(|path| cut(&open, path)).collect()
     }
 
@@ -141,11 +144,11 @@ impl FullFiles {
     /// A bundle from this machine's backup, if the node's own root proves it.
     fn backed_up(&self, path: &TilePath) -> Option<TileFile> {
         let bytes = super::backup::bundle(self.folder.parent()?, *path)?;
-        let with_copy = |it: &TilePath| {
-            if it == path {
+        let with_copy = |wanted: &TilePath| {
+            if wanted == path {
                 Ok(Some(bytes.clone()))
             } else {
-                read(&self.folder, it)
+                read(&self.folder, wanted)
             }
         };
         BoundTiles::new(self.size, self.open.clone(), with_copy)
@@ -164,9 +167,14 @@ impl FullFiles {
             for leaf in parse_bundle(&stored(&self.folder, &bundle)?, TILE_WIDTH).ok()? {
                 builder.push(leaf);
             }
-            file = builder.take_full().into_iter().find(|it| it.path == *path);
+            file = builder
+                .take_full()
+                .into_iter()
+                .find(|tile| tile.path == *path);
         }
-        file.filter(|_| (self.builder_at(leaves.end)).is_ok_and(|it| it.root() == builder.root()))
+        let file = file?;
+        let expected = self.builder_at(leaves.end).ok()?;
+        (expected.root() == builder.root()).then_some(file)
     }
 
     /// The builder of the first `size` leaves, or the full tile that is missing for it.
@@ -188,7 +196,8 @@ impl FullFiles {
 
 /// A partial file as the beginning of an open one.
 fn cut(open: &[TileFile], path: TilePath) -> Option<TileFile> {
-    let is_same = |it: &&TileFile| (it.path.kind(), it.path.index()) == (path.kind(), path.index());
+    let is_same =
+        |tile: &&TileFile| (tile.path.kind(), tile.path.index()) == (path.kind(), path.index());
     let bytes = truncate(open.iter().find(is_same)?.bytes.clone(), &path)?;
     Some(TileFile { path, bytes })
 }

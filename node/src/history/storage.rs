@@ -39,11 +39,11 @@ pub(crate) enum StoredBundle {
 impl BundleStorage {
     /// Writes a new full file.
     pub(super) fn write(self, history: &Path, file: &TileFile) -> io::Result<()> {
-        match gzip::path_of(&file.path).filter(|_| self == BundleStorage::Gzip) {
-            Some(name) => {
+        match gzip::path_of(&file.path) {
+            Some(name) if self == BundleStorage::Gzip => {
                 folder::write_durably(&history.join(name), &gzip::compress_blocks(&file.bytes))
             }
-            None => folder::write_durably(&history.join(file.path.to_string()), &file.bytes),
+            _ => folder::write_durably(&history.join(file.path.to_string()), &file.bytes),
         }
     }
 
@@ -100,7 +100,7 @@ impl StoredBundle {
             }
             StoredBundle::Packed(packed) => {
                 if let Some(bytes) =
-                    RANGE_READER.with_borrow_mut(|it| it.read(packed, range.clone()))
+                    RANGE_READER.with_borrow_mut(|reader| reader.read(packed, range.clone()))
                 {
                     return Ok(bytes);
                 }
@@ -127,7 +127,8 @@ impl FullFiles {
             BundleStorage::Plain => (packed, plain),
             BundleStorage::Gzip => (plain, packed),
         };
-        let is_crowded = || folder::free_bytes(&self.folder).is_some_and(|it| it < FREE_BYTES_MIN);
+        let is_crowded =
+            || folder::free_bytes(&self.folder).is_some_and(|free| free < FREE_BYTES_MIN);
         if !old.exists() {
             return Ok(false);
         }
@@ -166,7 +167,7 @@ mod tests {
 
     fn history(folder: &Path) -> (History, Vec<u8>) {
         let mut history = History::open(folder).unwrap();
-        let leaves = Vec::from_iter((0..=300_u16).map(|it| it.to_le_bytes().repeat(100)));
+        let leaves = Vec::from_iter((0..=300_u16).map(|number| number.to_le_bytes().repeat(100)));
         history.append(0, &leaves).unwrap();
         (history, fs::read(folder.join("tile/entries/000")).unwrap())
     }
@@ -194,7 +195,7 @@ mod tests {
         ];
         for (names, storage) in states
             .into_iter()
-            .flat_map(|it| [(it, BundleStorage::Gzip), (it, BundleStorage::Plain)])
+            .flat_map(|names| [(names, BundleStorage::Gzip), (names, BundleStorage::Plain)])
         {
             let folder = tempfile::tempdir().unwrap();
             let (_, content) = history(folder.path());

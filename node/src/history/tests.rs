@@ -32,7 +32,7 @@ fn earlier_root_is_unknown_instead_of_wrong_if_a_tile_is_damaged() {
         let mut tree = Tree::default();
         leaves(0..size)
             .iter()
-            .for_each(|it| tree.push(leaf_hash(it)));
+            .for_each(|leaf| tree.push(leaf_hash(leaf)));
         tree.root()
     };
     let folder = tempfile::tempdir().unwrap();
@@ -72,7 +72,7 @@ fn deleted_checkpoint_is_restored_from_its_copy() {
     let mut history = History::open(folder.path()).unwrap();
     history.append(0, &leaves(0..5)).unwrap();
     history.publish(3, "a note\n").unwrap();
-    for path in ["checkpoint", "checkpoints/3"].map(|it| folder.path().join(it)) {
+    for path in ["checkpoint", "checkpoints/3"].map(|name| folder.path().join(name)) {
         std::fs::remove_file(&path).unwrap();
         history.repair_checkpoint().unwrap();
         assert_eq!(std::fs::read(path).unwrap(), b"a note\n");

@@ -33,7 +33,7 @@ impl LeafCursor {
             .iter()
             .map(|key| (when_of(key), leaf_of(key)))
             .collect();
-        places.sort_unstable_by_key(|(when, leaf)| (*leaf, *when));
+        places.sort_unstable_by_key(|(time, leaf)| (*leaf, *time));
         Ok(places)
     }
 

@@ -33,7 +33,7 @@ impl Offsets {
     fn ends(&self, leaf: u64, count: usize) -> io::Result<Vec<u32>> {
         if let Some(run) = self
             .runs
-            .get(self.runs.partition_point(|it| it.end <= leaf))
+            .get(self.runs.partition_point(|run| run.end <= leaf))
         {
             return run.ends(leaf, count);
         }

@@ -1,7 +1,7 @@
 //! Index rows. Each combines the query fields and the leaf position in one sortable key.
 //!
 //! ```text
-//! kind u8 ‖ whose u32 ‖ when u64 ‖ more (11 bytes) ‖ leaf u64        big-endian
+//! kind u8 ‖ owner u32 ‖ time u64 ‖ extra (11 bytes) ‖ leaf u64        big-endian
 //! kind u8 ‖ the first 23 bytes of a hash ‖ leaf u64
 //! ```
 
@@ -52,11 +52,11 @@ pub(super) enum Kind {
 }
 
 /// A key by its parts.
-pub(super) fn key(kind: Kind, whose: u32, when: u64, leaf: u64) -> Key {
+pub(super) fn key(kind: Kind, owner: u32, time: u64, leaf: u64) -> Key {
     let mut key = [0; KEY_BYTES];
     key[0] = kind as u8;
-    key[1..5].copy_from_slice(&whose.to_be_bytes());
-    key[5..13].copy_from_slice(&when.to_be_bytes());
+    key[1..5].copy_from_slice(&owner.to_be_bytes());
+    key[5..13].copy_from_slice(&time.to_be_bytes());
     key[24..].copy_from_slice(&leaf.to_be_bytes());
     key
 }
@@ -79,7 +79,7 @@ pub(super) fn hash_key(kind: Kind, hash: &Hash, leaf: u64) -> Key {
 
 fn number(key: &Key, at: usize) -> u64 {
     let bytes = key[at..at + 8].try_into();
-    u64::from_be_bytes(bytes.expect("eight bytes are eight bytes"))
+    u64::from_be_bytes(bytes.expect("the slice has the length of a u64"))
 }
 
 /// The leaf that a key leads to.
@@ -112,11 +112,11 @@ pub(super) struct Span {
 
 impl Span {
     /// Everything of a kind about one subject in a range, both ends included.
-    pub(super) fn new(kind: Kind, whose: u32, from: u64, to: u64) -> Span {
-        let mut high = key(kind, whose, to, u64::MAX);
+    pub(super) fn new(kind: Kind, owner: u32, from: u64, to: u64) -> Span {
+        let mut high = key(kind, owner, to, u64::MAX);
         high[13..24].fill(u8::MAX);
         Span {
-            low: key(kind, whose, from, 0),
+            low: key(kind, owner, from, 0),
             high,
         }
     }
@@ -149,8 +149,8 @@ mod tests {
     #[test]
     fn index_keys_sort_by_subject_then_range_then_log_position() {
         let span = Span::new(Kind::Settled, 7, 10, 12);
-        let inside = |kind, whose, when, leaf| {
-            let key = key(kind, whose, when, leaf);
+        let inside = |kind, owner, time, leaf| {
+            let key = key(kind, owner, time, leaf);
             (span.low..=span.high).contains(&key)
         };
         assert!(inside(Kind::Settled, 7, 10, 0) && inside(Kind::Settled, 7, 12, u64::MAX));

@@ -62,7 +62,10 @@ impl AddressBook {
         let mut seed = *config.secrets.transport_seed;
         *self.entries() =
             serde_json::from_slice(&std::fs::read(&path).unwrap_or_default()).unwrap_or_default();
-        let numeric = config.peers.iter().map(|(id, it)| (*id, it.to_string()));
+        let numeric = config
+            .peers
+            .iter()
+            .map(|(id, address)| (*id, address.to_string()));
         self.setup.get_or_init(|| Setup {
             node: config.record.id,
             key: Keypair::ed25519_from_bytes(&mut seed).expect("the network uses this key"),
@@ -74,11 +77,11 @@ impl AddressBook {
     /// What is known of a node.
     pub(crate) fn get(&self, node: NodeId) -> NodeAddress {
         let entry = self.entries().get(&node).cloned().unwrap_or_default();
-        let configured = self
-            .setup()
-            .configured
-            .get(&node)
-            .filter(|_| !entry.has_moved);
+        let configured = if !entry.has_moved {
+            self.setup().configured.get(&node)
+        } else {
+            None
+        };
         NodeAddress::new(node, entry.api, configured.cloned().or(entry.p2p))
     }
 
@@ -108,12 +111,12 @@ impl AddressBook {
         let https = api
             .as_deref()
             .and_then(multiaddr)
-            .map(|it| it.with(Protocol::Https));
+            .map(|address| address.with(Protocol::Https));
         let addresses = Vec::from_iter(multiaddr(&p2p).into_iter().chain(https));
         let mut entries = self.entries();
         let own = entries.entry(self.setup().node).or_default();
         let signed = own.record.as_ref().and_then(|(_, text)| parse(text));
-        if signed.is_none_or(|it| it.addresses() != addresses)
+        if signed.is_none_or(|record| record.addresses() != addresses)
             && let Ok(record) = PeerRecord::new(&self.setup().key, addresses)
         {
             let bytes = record.to_signed_envelope().into_protobuf_encoding();
@@ -126,7 +129,7 @@ impl AddressBook {
     pub(crate) fn records(&self) -> Vec<String> {
         self.entries()
             .values()
-            .filter_map(|it| Some(it.record.clone()?.1))
+            .filter_map(|entry| Some(entry.record.clone()?.1))
             .collect()
     }
 
@@ -143,12 +146,15 @@ impl AddressBook {
         for text in records
             .iter()
             .take(members.len())
-            .filter(|it| !known.contains(it))
+            .filter(|text| !known.contains(text))
         {
             let Some(record) = parse(text) else { continue };
             let key = key_of(&record.peer_id());
-            let member = members.iter().find(|it| Some(it.transport) == key);
-            let Some(node) = member.map(|it| it.id).filter(|id| *id != self.setup().node) else {
+            let member = members.iter().find(|member| Some(member.transport) == key);
+            let Some(node) = member
+                .map(|member| member.id)
+                .filter(|id| *id != self.setup().node)
+            else {
                 continue;
             };
             let mut entries = self.entries();
@@ -174,9 +180,10 @@ impl AddressBook {
         let setup = self.setup();
         for (node, entry) in entries {
             let is_needed = entry.has_moved || !setup.configured.contains_key(&node);
-            if let Some(name) = entry
-                .p2p
-                .filter(|_| is_needed && node != setup.node && !connected.contains(&node))
+            if let Some(name) = entry.p2p
+                && is_needed
+                && node != setup.node
+                && !connected.contains(&node)
             {
                 let resolved = lookup(&name).await;
                 self.entries().entry(node).or_default().resolved = resolved;
@@ -212,9 +219,10 @@ impl AddressBook {
 
 /// A record whose signature is valid.
 fn parse(text: &str) -> Option<PeerRecord> {
-    let bytes = hex::decode(text)
-        .ok()
-        .filter(|_| text.len() <= RECORD_DIGITS_MAX)?;
+    if text.len() > RECORD_DIGITS_MAX {
+        return None;
+    }
+    let bytes = hex::decode(text).ok()?;
     PeerRecord::from_signed_envelope(SignedEnvelope::from_protobuf_encoding(&bytes).ok()?).ok()
 }
 
@@ -237,5 +245,5 @@ fn text_of(address: &Multiaddr) -> Option<String> {
     let Protocol::Tcp(port) = parts.next()? else {
         return None;
     };
-    Some(host_and_port(&host, port)).filter(|it| wattle_client::is_host_and_port(it))
+    Some(host_and_port(&host, port)).filter(|address| wattle_client::is_host_and_port(address))
 }

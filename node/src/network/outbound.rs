@@ -125,7 +125,11 @@ impl Outbound {
 
     /// Wakes the senders of all queued messages.
     pub(crate) fn flush(&self) {
-        for queue in self.lock().values().filter(|it| !it.messages.is_empty()) {
+        for queue in self
+            .lock()
+            .values()
+            .filter(|queue| !queue.messages.is_empty())
+        {
             queue.sender.as_ref().unwrap_or(&self.wake).notify_one();
         }
     }

@@ -131,10 +131,10 @@ mod tests {
     #[test]
     fn repeated_short_connections_cause_one_warning() {
         let start = Instant::now();
-        let mut visits = ConnectionChurn::default();
+        let mut churn = ConnectionChurn::default();
         let mut visit = |from: u64, seconds: u64| {
             let at = |second| start + Duration::from_secs(second);
-            (visits.begin(at(from)), visits.end(at(from + seconds)))
+            (churn.begin(at(from)), churn.end(at(from + seconds)))
         };
         assert_eq!(visit(0, 10), (true, DisconnectLogging::Once));
         assert_eq!(visit(10, 10), (true, DisconnectLogging::Once));

@@ -78,7 +78,7 @@ struct Peer {
     node: NodeId,
     /// Its listen address. Without one, the peer has to dial this node.
     address: Option<Multiaddr>,
-    way: SendMode,
+    send_mode: SendMode,
     /// The request that is on its way.
     in_flight: Option<OutboundRequestId>,
     /// The stream tasks for this peer, which are aborted when it is dropped.
@@ -88,7 +88,7 @@ struct Peer {
     dial_pause: Duration,
     /// Dials alternate between the learned and the configured address, as either may be outdated.
     prefers_learned: bool,
-    visits: ConnectionChurn,
+    churn: ConnectionChurn,
 }
 
 /// A peer whose persistent stream ended, and the reason.
@@ -118,7 +118,7 @@ struct Driver {
     /// Incoming persistent streams, or `None` if they are disabled.
     incoming: Option<IncomingStreams>,
     /// Reports persistent streams that have ended.
-    say_ended: UnboundedSender<StreamEnd>,
+    stream_ends: UnboundedSender<StreamEnd>,
     ended: UnboundedReceiver<StreamEnd>,
 }
 
@@ -176,7 +176,7 @@ pub(super) async fn start(
     let incoming = incoming
         .transpose()
         .map_err(|error| NetworkError::Start(error.to_string()))?;
-    let (say_ended, ended) = mpsc::unbounded_channel();
+    let (stream_ends, ended) = mpsc::unbounded_channel();
     let addresses = settings.addresses.iter();
     let driver = Driver {
         swarm,
@@ -197,7 +197,7 @@ pub(super) async fn start(
         calls: InFlight::default(),
         gossip: InFlight::default(),
         incoming,
-        say_ended,
+        stream_ends,
         ended,
     };
     tokio::spawn(driver.run(stop));
@@ -339,14 +339,14 @@ impl Driver {
         Peer {
             node,
             address: self.addresses.get(&node).cloned(),
-            way: SendMode::Introduction,
+            send_mode: SendMode::Introduction,
             in_flight: None,
             sender: JoinSet::new(),
             receivers: JoinSet::new(),
             dial_at: Instant::now() + wait,
             dial_pause: DIAL_PAUSE_MIN,
             prefers_learned: true,
-            visits: ConnectionChurn::default(),
+            churn: ConnectionChurn::default(),
         }
     }
 
@@ -377,11 +377,11 @@ impl Driver {
             if self.swarm.is_connected(id) || now < peer.dial_at {
                 continue;
             }
-            let learned = self
-                .outbound
-                .addresses()
-                .resolved(peer.node)
-                .filter(|_| peer.prefers_learned || peer.address.is_none());
+            let learned = if peer.prefers_learned || peer.address.is_none() {
+                self.outbound.addresses().resolved(peer.node)
+            } else {
+                None
+            };
             let Some(address) = learned.map(multiaddr).or(peer.address.clone()) else {
                 peer.dial_at = now + DIAL_PAUSE_MAX;
                 self.outbound.set_unreached(peer.node, Cause::NoAddress);
@@ -504,10 +504,10 @@ impl Driver {
             }
             return;
         };
-        if peer.visits.begin(Instant::now()) {
+        if peer.churn.begin(Instant::now()) {
             tracing::info!(node = %peer.node, "connected");
         }
-        peer.way = SendMode::Introduction;
+        peer.send_mode = SendMode::Introduction;
         self.outbound.set_connected(peer.node, true);
         match self.introduction.clone() {
             Some(bytes) => {
@@ -524,15 +524,15 @@ impl Driver {
             return;
         };
         if self.incoming.is_none() {
-            peer.way = SendMode::Requests;
+            peer.send_mode = SendMode::Requests;
             return self.send(id);
         }
-        peer.way = SendMode::Kept;
+        peer.send_mode = SendMode::Kept;
         let control = self.control.clone();
         let outbound = self.outbound.clone();
         let sending = kept::send(control, *id, peer.node, outbound, self.callback.clone());
         let id = *id;
-        let ended = self.say_ended.clone();
+        let ended = self.stream_ends.clone();
         peer.sender.abort_all();
         peer.sender.spawn(async move {
             // The receiver is gone if the network is shutting down.
@@ -556,7 +556,7 @@ impl Driver {
         };
         match ended {
             kept::StreamEndReason::OldPeer => {
-                peer.way = SendMode::Requests;
+                peer.send_mode = SendMode::Requests;
                 self.send(id);
             }
             kept::StreamEndReason::Silent => {
@@ -572,7 +572,7 @@ impl Driver {
         let Some(peer) = self.peers.get_mut(id) else {
             return;
         };
-        match peer.visits.end(Instant::now()) {
+        match peer.churn.end(Instant::now()) {
             DisconnectLogging::Once => tracing::info!(node = %peer.node, "disconnected"),
             DisconnectLogging::AgainAndAgain => tracing::warn!(
                 node = %peer.node,
@@ -640,7 +640,7 @@ impl Driver {
             // Only a response shows that the peer accepted this node: the dialer sees a connection
             // before the listener checks its allow list.
             peer.dial_pause = DIAL_PAUSE_MIN;
-            if peer.way == SendMode::Introduction {
+            if peer.send_mode == SendMode::Introduction {
                 return self.keep(id);
             }
         }
@@ -660,7 +660,7 @@ impl Driver {
         (self.callback)(NetworkEvent::Unreachable(peer.node));
         if peer.in_flight == Some(request) {
             peer.in_flight = None;
-            if peer.way == SendMode::Introduction {
+            if peer.send_mode == SendMode::Introduction {
                 self.keep(id);
             }
         }
@@ -684,7 +684,7 @@ impl Driver {
         let Some(peer) = self.peers.get_mut(id) else {
             return;
         };
-        if peer.way != SendMode::Requests
+        if peer.send_mode != SendMode::Requests
             || peer.in_flight.is_some()
             || !self.swarm.is_connected(id)
         {

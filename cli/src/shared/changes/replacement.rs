@@ -198,7 +198,7 @@ fn missing_key(what: String, name: &str) -> Failure {
     )
 }
 
-/// Posts the notes in some entries, which the same person has just confirmed.
+/// Countersigns the notes at these log entries, without asking again about their amounts.
 pub(crate) fn countersign(
     entries: &[u64],
     key: &SigningKey,
@@ -229,7 +229,7 @@ pub(crate) fn confirmation_error(replacement: &Replacement) -> (String, String) 
     )
 }
 
-/// Records what a correction did to its closed months, before any note cites that.
+/// Signs the record of a correction. It must precede the notes, which refer to it.
 pub(crate) fn record(
     correction: &CorrectionPlan,
     key: &SigningKey,

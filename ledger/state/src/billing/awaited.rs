@@ -34,7 +34,7 @@ impl State {
             let meters = self.registry.meters().iter().map(|(_, meter)| meter);
             let mut all = Vec::from_iter(
                 meters
-                    .filter(|it| kinds.contains(&it.kind))
+                    .filter(|meter| kinds.contains(&meter.kind))
                     .map(unread_from),
             );
             all.sort_unstable();
@@ -43,9 +43,16 @@ impl State {
         let plants = of([MeterKind::Generation, MeterKind::Export]);
         let consumers = of([MeterKind::Load, MeterKind::Import]);
         let limits = [plants.first(), consumers.get(consumers.len() / 2)];
-        let (from, _) = *limits.into_iter().flatten().min().filter(|it| it.0 < end)?;
-        let unread = plants.iter().chain(&consumers).filter(|it| it.0 <= from);
-        let mut meters = Vec::from_iter(unread.map(|it| it.1));
+        let (from, _) = *limits
+            .into_iter()
+            .flatten()
+            .min()
+            .filter(|limit| limit.0 < end)?;
+        let unread = plants
+            .iter()
+            .chain(&consumers)
+            .filter(|awaited| awaited.0 <= from);
+        let mut meters = Vec::from_iter(unread.map(|awaited| awaited.1));
         meters.sort_unstable();
         Some(AwaitedReadings::new(from, meters))
     }

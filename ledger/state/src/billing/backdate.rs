@@ -155,7 +155,7 @@ impl State {
                     != self.registry.calendars().kind(*at, offset)
         };
 
-        if let Some(last) = self.billing.locked_range().map(|it| it.last) {
+        if let Some(last) = self.billing.locked_range().map(|locked| locked.last) {
             // Estimates and true-ups also depend on days before the month.
             let frozen = self
                 .billing

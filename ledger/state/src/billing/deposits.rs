@@ -47,7 +47,9 @@ impl State {
             .billing
             .deposits
             .range(keys(participant))
-            .any(|(_, it)| (it.amount, it.digest) == (amount, digest) && !it.has_expired(now));
+            .any(|(_, deposit)| {
+                (deposit.amount, deposit.digest) == (amount, digest) && !deposit.has_expired(now)
+            });
         ensure(!is_repeated, Rejection::DepositRepeated)?;
         self.deposit(participant, amount, facts)?;
         let row = RecentDeposit {
@@ -66,8 +68,8 @@ impl State {
         let digest = self.digest(reference);
         let rows = self.billing.deposits.range(keys(participant));
         let reversed = rows
-            .filter(|((_, own), it)| {
-                it.amount == amount && (Some(*own) == entry || it.digest == digest)
+            .filter(|((_, own), deposit)| {
+                deposit.amount == amount && (Some(*own) == entry || deposit.digest == digest)
             })
             .map(|(key, _)| *key)
             .next_back();
@@ -78,7 +80,9 @@ impl State {
 
     pub(super) fn forget_expired_deposits(&mut self) {
         let now = self.current_interval();
-        remove_where(&mut self.billing.deposits, |_, it| it.has_expired(now));
+        remove_where(&mut self.billing.deposits, |_, deposit| {
+            deposit.has_expired(now)
+        });
     }
 
     /// A reference that does not end in a value date is dated today.

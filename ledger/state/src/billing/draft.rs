@@ -161,7 +161,10 @@ impl Rehearsal {
 impl State {
     /// The locked month and its closing time, until its final settlement begins.
     pub fn next_close(&self) -> Option<(LocalMonth, Timestamp)> {
-        let course = self.runs.course().filter(|it| it.next == it.month)?;
+        let course = self
+            .runs
+            .course()
+            .filter(|course| course.next == course.month)?;
         Some((
             self.month_of(course.month),
             self.billing.lock.get(&())?.closes_at,
@@ -175,7 +178,7 @@ impl State {
 
     /// Like `into_draft`, but passes the percentage that is done to `report` after each interval.
     pub fn into_draft_reporting(mut self, report: &mut dyn FnMut(u8)) -> Draft {
-        let first = self.runs.course().map_or(0, |it| it.next.0);
+        let first = self.runs.course().map_or(0, |course| course.next.0);
         let count = self.clock().next_settlement.0.saturating_sub(first).max(1);
         let observe: Observer<'_> = &mut |at, _| report(((at.0 + 1 - first) * 100 / count) as u8);
         self.draft_through(LocalMonth(u32::MAX), FinalRun::of_draft(false), observe)
@@ -189,10 +192,11 @@ impl State {
         drafted: &[MonthDraft],
     ) -> Option<Vec<MonthDraft>> {
         let bill = self.billing.utility_bill(month)?.clone();
-        let place = drafted.iter().position(|it| it.month == month)?;
+        let place = drafted.iter().position(|draft| draft.month == month)?;
         let first = drafted[place].first;
         let grid = self.months.grid().terms_at(first);
-        if self.average_price(first).is_some() || grid.is_some_and(|it| it.resale_cap_bp.is_some())
+        if self.average_price(first).is_some()
+            || grid.is_some_and(|terms| terms.resale_cap_bp.is_some())
         {
             return None;
         }
@@ -210,7 +214,7 @@ impl State {
             }),
             _ => None,
         })?;
-        let is_bill = |it: &Fact| matches!(it, Fact::Billing(BillingFact::Billed(_)));
+        let is_bill = |fact: &Fact| matches!(fact, Fact::Billing(BillingFact::Billed(_)));
         let before_bills = facts.iter().position(|(_, fact)| is_bill(fact))?;
 
         let mut months = drafted.to_vec();
@@ -349,9 +353,12 @@ impl State {
         for (id, row) in self.registry.meters().iter() {
             let payers = self.payer_history(row, range);
             for ((meter, at), &(energy, is_actual)) in self.billing.finals.range(keys(*id, range)) {
-                let Some(point) = payers.at(at).occupant.filter(|_| !is_actual) else {
+                let Some(point) = payers.at(at).occupant else {
                     continue;
                 };
+                if is_actual {
+                    continue;
+                }
                 match gaps
                     .last_mut()
                     .filter(|gap| (gap.meter, gap.point, gap.last.next()) == (meter, point, at))

@@ -84,11 +84,12 @@ impl State {
         closing: DeliveryInterval,
     ) -> Option<WattHours> {
         let reported = || self.billing.energies.get(&(meter, at)).copied();
-        let energy = self
-            .readings
-            .actual(meter, at)
-            .filter(|_| at <= closing)
-            .or_else(reported)?;
+        let actual = if at <= closing {
+            self.readings.actual(meter, at)
+        } else {
+            None
+        };
+        let energy = actual.or_else(reported)?;
         Some(energy.min(narrow(INTERVAL_ENERGY_BOUND)))
     }
 
@@ -157,9 +158,9 @@ impl State {
         let reads = self.readings.earlier(meter, last.next());
         // Examining many readings would cost more than it saves.
         reads
-            .take_while(|it| it.0 >= first)
+            .take_while(|read| read.0 >= first)
             .enumerate()
-            .any(|(index, it)| index > 4 || self.readings.actual(meter, it.0).is_some())
+            .any(|(index, read)| index > 4 || self.readings.actual(meter, read.0).is_some())
             || self
                 .billing
                 .energies

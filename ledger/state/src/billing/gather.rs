@@ -127,7 +127,7 @@ impl State {
         targets: &Targets,
         first: DeliveryInterval,
     ) {
-        let has_hours = targets.each_ref().map(|it| !it.is_empty());
+        let has_hours = targets.each_ref().map(|target| !target.is_empty());
         let mut totals = [0; BANDS];
         for slot in slots {
             let band = band_with_hours(slot.band, has_hours);
@@ -162,14 +162,14 @@ impl State {
         let places = || targets.iter().map(|at| (at.0 - range.0.0) as usize);
 
         let sub_metered = Vec::from_iter(self.sub_metered(meter.id, range.into()));
-        let floors = Vec::from_iter(places().map(|it| sub_metered[it]));
+        let floors = Vec::from_iter(places().map(|place| sub_metered[place]));
         let rest = total - floors.iter().sum::<i128>();
         if rest <= 0 {
             return spread(total, &floors);
         }
 
         let profile = self.weights_and_bands(meter, range.into());
-        let weights = places().map(|it| profile[it].0.into());
+        let weights = places().map(|place| profile[place].0.into());
         let limits = floors.iter().map(|floor| (rating(meter) - floor).max(0));
         let parts = spread_within(
             wide(narrow(rest)),

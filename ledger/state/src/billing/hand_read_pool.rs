@@ -40,8 +40,16 @@ impl PoolBound {
         inputs: &Points<PointInput>,
         deliveries: &[SupplyDelivery],
     ) -> WattHours {
-        let surplus = narrow(inputs.values().map(|it| wide(it.energy.net()).max(0)).sum());
-        let delivered: i128 = deliveries.iter().map(|it| wide(it.energy)).sum();
+        let surplus = narrow(
+            inputs
+                .values()
+                .map(|input| wide(input.energy.net()).max(0))
+                .sum(),
+        );
+        let delivered: i128 = deliveries
+            .iter()
+            .map(|delivery| wide(delivery.energy))
+            .sum();
         let stayed = (wide(self.surplus) - wide(self.exported)).max(0);
         narrow((wide(surplus) * stayed / wide(self.surplus).max(1) - delivered).max(0))
     }
@@ -51,7 +59,7 @@ impl State {
     fn hand_read_pool(&self, at: DeliveryInterval) -> HandReadPool {
         self.billing
             .reading_rule(at)
-            .map_or(HandReadPool::Unbounded, |it| it.pool)
+            .map_or(HandReadPool::Unbounded, |rule| rule.pool)
     }
 
     /// The point whose bill a meter decides in an interval, if it is periodic.
@@ -101,7 +109,7 @@ impl State {
             .registry
             .boundary()
             .iter()
-            .any(|it| it.kind == MeterKind::Export);
+            .any(|main| main.kind == MeterKind::Export);
         if has_register
             && !self.exempt_points(month.first).is_empty()
             && let Some(exported) = self.main_total(MeterKind::Export, month.into())
@@ -122,7 +130,7 @@ impl State {
         (!meters.is_empty()).then(|| PeriodicPoint {
             is_hand_read: meters
                 .iter()
-                .any(|it| self.billing.meter_periods.contains(&it.id)),
+                .any(|meter| self.billing.meter_periods.contains(&meter.id)),
             follows_default: !self.registry.instructions().contains(&id)
                 && !self.trading.schedules.has_any(id),
             intervals: 0,

@@ -74,7 +74,7 @@ impl State {
         let rule = self.pool_rule(at);
         let deductions = limits.valley_deductions(rule, park, inputs, settled);
         let mut deductions = deductions.into_iter().flatten();
-        let retail = inputs.values().map(|it| it.terms.retail);
+        let retail = inputs.values().map(|input| input.terms.retail);
         let replaced = if limits.solar.is_active && !is_spot {
             valley_prices(park, retail.zip(settled.points.values()))
         } else {

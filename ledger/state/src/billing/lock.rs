@@ -72,7 +72,8 @@ impl Closing {
 impl Billing {
     /// The first interval that is neither closed nor locked.
     pub fn first_unlocked(&self) -> DeliveryInterval {
-        self.locked_range().map_or(self.open(), |it| it.last.next())
+        self.locked_range()
+            .map_or(self.open(), |locked| locked.last.next())
     }
 
     /// The first and last interval of the locked month.
@@ -98,7 +99,7 @@ impl Billing {
             .closings
             .get(&meter)
             .map(Closing::frozen)
-            .or(self.locked_range().map(|it| it.last));
+            .or(self.locked_range().map(|locked| locked.last));
         ensure(
             frozen.is_none_or(|frozen| from > frozen),
             Rejection::MonthLocked,
@@ -161,22 +162,19 @@ impl State {
             return (month >= self.month_of(self.billing.from()?)).then_some(MonthStatus::Closed);
         }
         let locks_in_ms = self.billing.time_left(month);
-        Some(
-            match self.billing.lock.get(&()).filter(|_| month == oldest) {
-                Some(lock) => MonthStatus::Locked {
-                    is_approved: lock.is_approved,
-                    closes_at: lock.closes_at,
-                    can_withdraw: locks_in_ms != Some(0)
-                        && self.withdrawal_time(lock) < lock.closes_at,
-                },
-                None => MonthStatus::Open {
-                    can_approve: month == oldest
-                        && locks_in_ms.is_some()
-                        && self.runs.course()?.next == self.billing.open(),
-                    locks_in_ms,
-                },
+        Some(match self.billing.lock.get(&()) {
+            Some(lock) if month == oldest => MonthStatus::Locked {
+                is_approved: lock.is_approved,
+                closes_at: lock.closes_at,
+                can_withdraw: locks_in_ms != Some(0) && self.withdrawal_time(lock) < lock.closes_at,
             },
-        )
+            _ => MonthStatus::Open {
+                can_approve: month == oldest
+                    && locks_in_ms.is_some()
+                    && self.runs.course()?.next == self.billing.open(),
+                locks_in_ms,
+            },
+        })
     }
 
     /// The time against which the deadline for withdrawing an approval is checked. Under the lease
@@ -349,16 +347,24 @@ impl State {
             let reach = own
                 .filter_map(|(_, parent, _)| closings.get(parent))
                 .map(Closing::frozen)
-                .chain(self.billing.meter_periods.get(&id).map(|it| it.last))
+                .chain(
+                    self.billing
+                        .meter_periods
+                        .get(&id)
+                        .map(|period| period.last),
+                )
                 .fold(last, Ord::max);
 
             let mut registers = self
                 .readings
                 .since(id, reach)
                 .chain(self.readings.earlier(id, LATEST));
-            let Some((read_at, _)) = registers.next().filter(|_| from <= reach) else {
+            let Some((read_at, _)) = registers.next() else {
                 continue;
             };
+            if from > reach {
+                continue;
+            }
             let banded = self
                 .billing_reads(id, (read_at, read_at.plus(BAND_REACH)))
                 .find(|read| read.bands.is_some());

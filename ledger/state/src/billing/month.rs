@@ -181,7 +181,9 @@ impl State {
         }
 
         if meter.kind == MeterKind::Export && self.closes_by_registers() {
-            let exporting = shares.iter().filter(|(key, it)| !key.0 && it.energy > 0);
+            let exporting = shares
+                .iter()
+                .filter(|(key, share)| !key.0 && share.energy > 0);
             for ((_, point), _) in exporting {
                 let depth = self.billing.unseparated.entry(*point);
                 *depth = closing.depth.max(*depth);
@@ -238,7 +240,7 @@ impl State {
         let estimating = self
             .occupant(parent, stretch.first)
             .filter(|point| self.demand_basis(*point) == DemandBasis::Estimates);
-        let mean = estimating.map(|it| shares.get(&(true, it)).and_then(Share::estimated_mean));
+        let mean = estimating.map(|id| shares.get(&(true, id)).and_then(Share::estimated_mean));
 
         let sums = aligned(&self.billing.downstream, parent.id, stretch);
         let rows: Vec<_> = stretch
@@ -246,7 +248,7 @@ impl State {
             .zip(values.iter().zip(sums))
             .filter(|(_, (value, _))| is_deducted(**value, occupant))
             .map(|(at, (value, sum))| {
-                let assumed = mean.map_or(rating(meter), |it| it.unwrap_or(wide(value.energy)));
+                let assumed = mean.map_or(rating(meter), |mean| mean.unwrap_or(wide(value.energy)));
                 let sum: Downstream = sum.copied().unwrap_or_default();
                 ((parent.id, at), sum.plus(meter, *value, assumed))
             })
@@ -305,7 +307,7 @@ impl State {
                 .billing
                 .meter_periods
                 .get(&id)
-                .map_or(range.last, |it| it.last),
+                .map_or(range.last, |period| period.last),
             unplaced: Vec::new(),
             closed: Vec::new(),
             carried: Vec::new(),
@@ -365,7 +367,7 @@ impl State {
         ) {
             let occupant = self.occupant(meter, stretch.first);
             let parent = self.parent_meter(meter, stretch.first);
-            let parents_occupant = parent.and_then(|it| self.occupant(it, stretch.first));
+            let parents_occupant = parent.and_then(|parent| self.occupant(parent, stretch.first));
 
             let values = result
                 .values
@@ -373,7 +375,11 @@ impl State {
                 .skip((stretch.first.0 - range.first.0) as usize);
             for (at, value) in stretch.intervals().zip(values) {
                 let own = occupant.map(|point| (false, point));
-                let deducting = parents_occupant.filter(|_| is_deducted(*value, occupant));
+                let deducting = if is_deducted(*value, occupant) {
+                    parents_occupant
+                } else {
+                    None
+                };
                 for key in own.into_iter().chain(deducting.map(|point| (true, point))) {
                     Share::add(&mut shares, key, at, wide(value.energy), value.actual);
                 }
@@ -447,7 +453,10 @@ impl State {
             *row = narrow(wide(*row) + deficit);
         }
         if let Some(bound) = self.billing.pool_bound.get_mut(&()) {
-            let surplus: i128 = sums.iter().map(|it| (-it.1.net_import()).max(0)).sum();
+            let surplus: i128 = sums
+                .iter()
+                .map(|point_sums| (-point_sums.1.net_import()).max(0))
+                .sum();
             bound.surplus = narrow(wide(bound.surplus) + surplus);
         }
 
@@ -455,7 +464,7 @@ impl State {
             .billing
             .periodic_points
             .get(&point)
-            .map(|it| it.intervals);
+            .map(|periodic| periodic.intervals);
         if let Some(demand) = points::demand(&sums, self.demand_basis(point), gathered) {
             self.months.raise_demand(month, point, demand);
         }

@@ -23,10 +23,10 @@ impl State {
     pub fn observe(&self, inputs: &mut ReconciliationInputs, books: &Books, drafts: &[MonthDraft]) {
         let closed = books
             .closes()
-            .map(|it| (it.month, it.period, it.main_meter.is_some()));
+            .map(|close| (close.month, close.period, close.main_meter.is_some()));
         let drafted = drafts
             .iter()
-            .map(|it| (it.month, (it.first, it.last), false));
+            .map(|draft| (draft.month, (draft.first, draft.last), false));
         let credits: BTreeMap<_, _> = self.months.grid().lines().collect();
         for (month, period, is_read) in closed.chain(drafted) {
             // The park's first month can begin before the billing rules do.
@@ -41,19 +41,24 @@ impl State {
             }
             inputs.set_hand_read_meters(month, self.hand_read_meters(period.into()));
 
-            let draft = drafts.iter().find(|it| it.month == month);
+            let draft = drafts.iter().find(|draft| draft.month == month);
             inputs.set_solar(month, self.solar_inputs(period.into(), draft));
 
             let hours = inputs.lease_hours(month);
             let windows = books.priced_windows(month);
-            if draft.is_some() || !hours.iter().map(|it| &it.windows).eq(&windows) {
-                *hours =
-                    Vec::from_iter(windows.iter().map(|it| self.lease_hours(period.into(), it)));
+            if draft.is_some() || !hours.iter().map(|hours| &hours.windows).eq(&windows) {
+                *hours = Vec::from_iter(
+                    windows
+                        .iter()
+                        .map(|program| self.lease_hours(period.into(), program)),
+                );
             }
 
             let own = inputs.months.entry(month).or_default();
             let main = |kind| Some(MeterTotal::of_main(self, kind, period)?.energy);
-            if draft.is_some_and(|it| !it.is_complete) && is_main_outdated(self, period.into()) {
+            if draft.is_some_and(|draft| !draft.is_complete)
+                && is_main_outdated(self, period.into())
+            {
                 // The difference between two forecasts says nothing about losses.
                 own.main_meter = None;
             } else if !is_read {
@@ -63,7 +68,7 @@ impl State {
             }
             own.export_credit = credits
                 .get(&month)
-                .map(|it| it.exports)
+                .map(|lines| lines.exports)
                 .or(own.export_credit);
             own.tariffs = self.tariffs_in_force(period.into());
             own.feed_in = self.registry.terms_at(period.1).feed_in;
@@ -74,18 +79,18 @@ impl State {
                 || own
                     .import
                     .as_ref()
-                    .is_none_or(|it| it.line.as_ref() != line)
+                    .is_none_or(|import| import.line.as_ref() != line)
             {
                 let is_vacant = |at| {
                     let mut points = self.registry.points().iter();
                     points.all(|(_, point)| !self.registry.takes_part(point, at))
                 };
                 let curve = draft
-                    .map(|it| it.net_import.clone())
+                    .map(|draft| draft.net_import.clone())
                     .or_else(|| books.net_import_with_vacancies(period, is_vacant));
                 own.import = curve.map(|curve| {
                     let fitted =
-                        line.and_then(|it| self.scale_to_band_totals(period.0, &curve, it));
+                        line.and_then(|line| self.scale_to_band_totals(period.0, &curve, line));
                     let mut import = self.priced_import(period.into(), &fitted.unwrap_or(curve));
                     import.line = line.cloned();
                     import
@@ -99,22 +104,24 @@ impl State {
         let plants = registry
             .meters()
             .iter()
-            .filter(|(_, it)| it.kind == MeterKind::Generation);
+            .filter(|(_, meter)| meter.kind == MeterKind::Generation);
         let mut active = self
             .next_instructions()
-            .filter(|(it, _)| !registry.tenancy().has_ended(it.id, gate));
+            .filter(|(point, _)| !registry.tenancy().has_ended(point.id, gate));
         inputs.utc_offset_minutes = registry.utc_offset_minutes();
-        inputs.ratings = plants.map(|(id, it)| (*id, it.rated_w)).collect();
+        inputs.ratings = plants.map(|(id, plant)| (*id, plant.rated_w)).collect();
         let clerks = registry
             .keys()
             .iter()
-            .filter(|(_, it)| it.role == Role::Clerk);
+            .filter(|(_, record)| record.role == Role::Clerk);
         inputs.office_browsers = clerks.map(|(key, _)| *key).collect();
-        inputs.owners = points().map(|it| (it.id, it.participant)).collect();
+        inputs.owners = points()
+            .map(|point| (point.id, point.participant))
+            .collect();
         let meter_keys = registry
             .keys()
             .iter()
-            .filter_map(|(key, it)| match it.role {
+            .filter_map(|(key, record)| match record.role {
                 Role::Meter(meter) => Some((*key, meter)),
                 _ => None,
             });
@@ -126,7 +133,7 @@ impl State {
             .billing
             .from()
             .filter(has_point_before)
-            .map(|it| self.month_of(it));
+            .map(|from| self.month_of(from));
         inputs.is_pooled = active.all(|(_, own)| {
             own.enrolled && own.ask_limit == Price::ZERO && own.bid_limit.is_none()
         });
@@ -140,9 +147,9 @@ impl State {
         for (id, meter) in registry.meters().iter() {
             if self.billing.is_periodic(*id, range.last) {
                 let opening = registry.points().get(&tenancy.point_of(meter, range.first));
-                let start = opening.map_or(meter.from, |it| it.from.max(meter.from));
+                let start = opening.map_or(meter.from, |stretch| stretch.from.max(meter.from));
                 let end = tenancy.end(tenancy.point_of(meter, range.last));
-                let end = end.map_or(DeliveryInterval(u64::MAX), |it| it.minus(1));
+                let end = end.map_or(DeliveryInterval(u64::MAX), |end| end.minus(1));
                 all.in_use.insert(*id, (start, end));
                 if matches!(meter.kind, MeterKind::Generation | MeterKind::Export) {
                     all.of_plants.insert(*id);
@@ -188,7 +195,7 @@ impl State {
         line: &DemandLine,
     ) -> Option<Vec<WattHours>> {
         let totals = line.bands?.map(wide);
-        let imported = Vec::from_iter(curve.iter().map(|it| wide(*it).max(0)));
+        let imported = Vec::from_iter(curve.iter().map(|energy| wide(*energy).max(0)));
         let unmetered = (totals.iter().sum::<i128>() - imported.iter().sum::<i128>()).max(0);
         let even = unmetered.checked_div(curve.len() as i128)?;
         let mut places = [const { Vec::new() }; BANDS];
@@ -197,9 +204,16 @@ impl State {
             places[band].push(index);
         }
         let mut fitted = vec![WattHours::ZERO; curve.len()];
-        for (total, places) in totals.into_iter().zip(places).filter(|it| !it.1.is_empty()) {
-            let weights =
-                Vec::from_iter(places.iter().map(|it| wide(narrow(imported[*it] + even))));
+        for (total, places) in totals
+            .into_iter()
+            .zip(places)
+            .filter(|band| !band.1.is_empty())
+        {
+            let weights = Vec::from_iter(
+                places
+                    .iter()
+                    .map(|place| wide(narrow(imported[*place] + even))),
+            );
             for (index, part) in places
                 .into_iter()
                 .zip(spread(wide(narrow(total)), &weights))
@@ -232,9 +246,9 @@ impl State {
         hours.windows = windows.to_vec();
 
         let points = registry.points().iter().map(|(_, point)| point);
-        let occupied = points.filter(|it| self.occupancy(it, period).is_some());
+        let occupied = points.filter(|point| self.occupancy(point, period).is_some());
         hours.points = BTreeMap::from_iter(
-            occupied.map(|it| (it.id, registry.lease_of(it, period.last).tariff)),
+            occupied.map(|point| (point.id, registry.lease_of(point, period.last).tariff)),
         );
 
         let tariffs = BTreeSet::from_iter(hours.points.values().copied());
@@ -256,16 +270,17 @@ impl State {
         let imports = || {
             (0..)
                 .zip(curve)
-                .map(|(offset, it)| (period.first.plus(offset), i128::from(it.0.max(0))))
+                .map(|(offset, energy)| (period.first.plus(offset), i128::from(energy.0.max(0))))
         };
-        import.energy = imports().map(|it| it.1).sum();
-        import.peak = imports().map(|it| it.1).max().unwrap_or(0);
+        import.energy = imports().map(|import| import.1).sum();
+        import.peak = imports().map(|import| import.1).max().unwrap_or(0);
         import.intervals = curve.len() as i128;
 
-        let terms = self
-            .months
-            .terms_at(period.first)
-            .filter(|_| registry.billing_terms_at(period.first).average.is_none());
+        let terms = if registry.billing_terms_at(period.first).average.is_none() {
+            self.months.terms_at(period.first)
+        } else {
+            None
+        };
         let (Some(terms), capacity) = (terms, self.months.capacity().prices_at(period.first))
         else {
             return import;
@@ -280,7 +295,7 @@ impl State {
 
         let mut by_tariff = BTreeMap::new();
         let points = registry.points().iter().map(|(_, point)| point);
-        for point in points.filter(|it| self.occupancy(it, period).is_some()) {
+        for point in points.filter(|point| self.occupancy(point, period).is_some()) {
             let lease = registry.lease_of(point, period.last);
             let mut prices = *by_tariff.entry(lease.tariff).or_insert_with(|| {
                 let mut prices = LeasePrices::default();
@@ -295,7 +310,7 @@ impl State {
                         .at(at)
                         .and_then(|_| registry.point_terms(point, at));
                     let price = i128::from(
-                        spot.map(|it| it.retail)
+                        spot.map(|terms| terms.retail)
                             .or_else(|| tariff(at))
                             .unwrap_or_default()
                             .0,

@@ -20,7 +20,7 @@ impl State {
         boundary.iter().next()?;
 
         let mut sum = 0;
-        for main in boundary.iter().filter(|it| it.kind == kind) {
+        for main in boundary.iter().filter(|main| main.kind == kind) {
             let period = self.main_period(&self.registry.device(main.id)?, month);
             sum += self
                 .readings
@@ -31,9 +31,10 @@ impl State {
 
     /// The period of a hand-read main meter that the park had throughout the month.
     fn main_period(&self, main: &Meter, month: IntervalRange) -> Option<IntervalRange> {
-        let period = self
-            .meter_period(main, month.into())
-            .filter(|_| main.from <= month.first)?;
+        if main.from > month.first {
+            return None;
+        }
+        let period = self.meter_period(main, month.into())?;
         Some(IntervalRange::new(period.first, period.last))
     }
 
@@ -54,7 +55,7 @@ impl State {
 
         let mut tenants = Vec::new();
         let mut interval_meters = Vec::new();
-        for meter in self.devices().filter(|it| it.from <= month.last) {
+        for meter in self.devices().filter(|meter| meter.from <= month.last) {
             match self.meter_period(&meter, month.into()) {
                 Some(own) => tenants.extend(self.payers(&meter, month.last).occupant.map(|_| own)),
                 None => interval_meters.push(meter),
@@ -64,8 +65,9 @@ impl State {
             .registry
             .boundary()
             .iter()
-            .filter(|it| it.kind == MeterKind::Import);
-        let main = imports.find_map(|it| self.main_period(&self.registry.device(it.id)?, month));
+            .filter(|main| main.kind == MeterKind::Import);
+        let main =
+            imports.find_map(|main| self.main_period(&self.registry.device(main.id)?, month));
         if tenants.is_empty() && main.is_none() {
             return None;
         }
@@ -74,17 +76,22 @@ impl State {
         period.day = rule.day;
         period.previous_day = self.billing.opening_rule(month.first)?.day;
         period.tenants = (
-            median(tenants.iter().map(|it| it.first)).unwrap_or(month.first),
-            median(tenants.iter().map(|it| it.last)).unwrap_or(month.last),
+            median(tenants.iter().map(|tenant| tenant.first)).unwrap_or(month.first),
+            median(tenants.iter().map(|tenant| tenant.last)).unwrap_or(month.last),
         );
-        let has_total = || self.main_total(MeterKind::Import, month.into()).is_some();
-        period.main = main.filter(|_| has_total()).map(Into::into);
+        if let Some(main) = main
+            && self.main_total(MeterKind::Import, month.into()).is_some()
+        {
+            period.main = Some(main.into());
+        }
         period.lead = self.month_lead(month.first);
 
         // While a round is under way, its forecasts say nothing about losses.
         let is_under_way = !self.is_month_start(month.last.next())
-            && period.main.is_some_and(|it| it.1 != month.last)
-            && tenants.iter().any(|it| it.end != PeriodEnd::Reading);
+            && period.main.is_some_and(|main| main.1 != month.last)
+            && tenants
+                .iter()
+                .any(|tenant| tenant.end != PeriodEnd::Reading);
         if !is_under_way {
             period.interval_difference = self.interval_difference(&interval_meters, &period, month);
         }
@@ -139,7 +146,7 @@ impl State {
             self.readings
                 .earlier(meter.id, at.next())
                 .next()
-                .filter(|it| at < it.0.plus(DAY))
+                .filter(|reading| at < reading.0.plus(DAY))
         };
         let is_vacant =
             |at| self.registry.meters().contains(&meter.id) && self.occupant(meter, at).is_none();

@@ -78,7 +78,9 @@ impl Billing {
     /// The interval after a meter's last locked or closed period, unless it follows the calendar.
     pub fn after_closing_reading(&self, meter: MeterId) -> Option<DeliveryInterval> {
         if self.locked_range().is_some() {
-            self.meter_periods.get(&meter).map(|it| it.last.next())
+            self.meter_periods
+                .get(&meter)
+                .map(|period| period.last.next())
         } else {
             self.first_unbilled.get(&meter).copied()
         }
@@ -87,7 +89,11 @@ impl Billing {
     /// Lets each meter's next period begin after the one that the closing month has billed.
     pub(super) fn advance_periods(&mut self, last: DeliveryInterval) {
         clear(&mut self.first_unbilled);
-        for (meter, period) in self.meter_periods.iter().filter(|it| it.1.last != last) {
+        for (meter, period) in self
+            .meter_periods
+            .iter()
+            .filter(|billed| billed.1.last != last)
+        {
             self.first_unbilled.insert(*meter, period.last.next());
         }
     }
@@ -138,11 +144,13 @@ impl State {
 
     /// The intervals from the previous reading day to `first`, if that starts a month.
     pub(super) fn month_lead(&self, first: DeliveryInterval) -> u64 {
-        let rule = self
-            .billing
-            .opening_rule(first)
-            .filter(|_| self.is_month_start(first));
-        let day = rule.map(|it| it.closing_day(first.minus(1), self.registry.utc_offset_minutes()));
+        let rule = if self.is_month_start(first) {
+            self.billing.opening_rule(first)
+        } else {
+            None
+        };
+        let day =
+            rule.map(|rule| rule.closing_day(first.minus(1), self.registry.utc_offset_minutes()));
         day.map_or(0, |day| first.0.saturating_sub(day.0))
     }
 
@@ -177,7 +185,7 @@ impl State {
     /// The points' meters and the main meters.
     pub(super) fn devices(&self) -> impl Iterator<Item = Meter> {
         let main = self.registry.boundary().iter();
-        let main = main.filter_map(|it| self.registry.device(it.id));
+        let main = main.filter_map(|main| self.registry.device(main.id));
         self.registry
             .meters()
             .iter()
@@ -189,7 +197,7 @@ impl State {
     pub(super) fn lock_periods(&mut self, month: IntervalRange) {
         let periods = self
             .devices()
-            .filter_map(|it| Some((it.id, self.meter_period(&it, month.into())?)));
+            .filter_map(|meter| Some((meter.id, self.meter_period(&meter, month.into())?)));
         for (meter, period) in Vec::from_iter(periods) {
             self.billing.meter_periods.insert(meter, period);
         }
@@ -229,11 +237,14 @@ impl State {
 
     /// Whether a meter is periodic, and has less than a day of interval data in a month.
     fn is_hand_read(&self, meter: &Meter, month: IntervalRange) -> bool {
-        let registers = self.readings.since(meter.id, month.first).map(|it| it.0);
+        let registers = self
+            .readings
+            .since(meter.id, month.first)
+            .map(|reading| reading.0);
         let energies = self
             .billing
             .energies(meter.id, month.into())
-            .map(|it| it.interval);
+            .map(|entered| entered.interval);
         let mut values = registers.take_while(|at| *at <= month.last).chain(energies);
         self.billing.is_periodic(meter.id, month.last) && values.nth(DAY as usize - 1).is_none()
     }
@@ -249,7 +260,7 @@ impl State {
             .minus(45 * DAY)
             .last_of_month(self.registry.utc_offset_minutes());
         let previous = self.meter_period(meter, (before.next().max(open), first.minus(1)));
-        previous.map_or(first, |it| it.last.next())
+        previous.map_or(first, |period| period.last.next())
     }
 
     /// The reading that ends the period from `first`, in the month of `within`.
@@ -273,7 +284,7 @@ impl State {
         };
         let candidates = self.readings.since(meter.id, early.max(first.minus(1)));
         let nearest = candidates
-            .map(|it| it.0)
+            .map(|reading| reading.0)
             .take_while(|at| *at <= late)
             .min_by_key(rank)?;
 
@@ -332,7 +343,7 @@ impl State {
         let parent = self.parent_meter(meter, at);
         Payers {
             occupant: self.occupant(meter, at),
-            parent: parent.and_then(|it| Some((it.id, self.occupant(it, at)?))),
+            parent: parent.and_then(|parent| Some((parent.id, self.occupant(parent, at)?))),
         }
     }
 }

@@ -119,7 +119,7 @@ impl Estimated {
         } else {
             new
         };
-        if let Err(index) = self.others.binary_search_by_key(&other.0, |it| it.0) {
+        if let Err(index) = self.others.binary_search_by_key(&other.0, |known| known.0) {
             self.others.insert(index, other);
         }
     }
@@ -193,7 +193,7 @@ impl Sums {
     fn finish(self) -> PointEnergy {
         PointEnergy {
             energy: self.energy(),
-            estimated: self.estimated.iter().map(|it| it.0).collect(),
+            estimated: self.estimated.iter().map(|estimate| estimate.0).collect(),
         }
     }
 
@@ -240,21 +240,25 @@ pub(super) fn balance(
     price: impl Fn(DeliveryInterval) -> Option<Price>,
 ) -> i128 {
     let is_estimated = month.iter().any(|(_, sums)| !sums.estimated.is_empty());
-    let clipped = Vec::from_iter((0..month.len()).filter(|it| month[*it].1.is_clipped()));
+    let clipped = Vec::from_iter((0..month.len()).filter(|place| month[*place].1.is_clipped()));
     let own = Vec::from_iter(month.iter().map(|(_, sums)| sums.own_use()));
-    let sum = |places: &[usize]| places.iter().map(|it| own[*it]).sum::<i128>();
+    let sum = |places: &[usize]| places.iter().map(|place| own[*place]).sum::<i128>();
     let total = sum(&clipped);
     let mut groups = Map::<_, Vec<usize>>::new();
     for &index in &clipped {
-        let key = price(month[index].0).filter(|_| is_estimated);
+        let key = if is_estimated {
+            price(month[index].0)
+        } else {
+            None
+        };
         groups.entry(key).or_default().push(index);
     }
     let mut groups = Vec::from_iter(groups.into_values());
-    if groups.iter().any(|it| sum(it) < 0) {
+    if groups.iter().any(|group| sum(group) < 0) {
         groups = vec![clipped];
     }
     for places in groups {
-        let weights = Vec::from_iter(places.iter().map(|it| wide(narrow(own[*it].max(0)))));
+        let weights = Vec::from_iter(places.iter().map(|place| wide(narrow(own[*place].max(0)))));
         for (index, part) in places
             .iter()
             .zip(spread(wide(narrow(sum(&places).max(0))), &weights))
@@ -296,9 +300,11 @@ pub(super) fn demand(
 
         if !is_actual {
             let imports = run.iter().map(|(_, sums)| sums.net_import());
-            let total: i128 = imports.filter(|it| *it > 0 || gathered.is_none()).sum();
+            let total: i128 = imports
+                .filter(|import| *import > 0 || gathered.is_none())
+                .sum();
             let length = gathered
-                .filter(|it| *it > 0)
+                .filter(|intervals| *intervals > 0)
                 .map_or(run.len() as i128, i128::from);
             let need = match basis {
                 DemandBasis::Entered(watts) => i128::from(watts / 4),
@@ -324,7 +330,7 @@ impl State {
         range: IntervalRange,
     ) -> impl Iterator<Item = i128> {
         let rows = aligned(&self.billing.downstream, meter, range).into_iter();
-        rows.map(|row| row.map_or(0, |it| wide(it.net).clamp(0, INTERVAL_ENERGY_BOUND)))
+        rows.map(|row| row.map_or(0, |value| wide(value.net).clamp(0, INTERVAL_ENERGY_BOUND)))
     }
 
     /// The basis of a point's demand in the month that is closing.
@@ -346,8 +352,11 @@ impl State {
         at: DeliveryInterval,
         metered: Metered,
     ) -> Option<&Meter> {
-        self.parent_meter(meter, at)
-            .filter(|_| is_deducted(metered, self.occupant(meter, at)))
+        if is_deducted(metered, self.occupant(meter, at)) {
+            self.parent_meter(meter, at)
+        } else {
+            None
+        }
     }
 
     /// The meters that measure a point at or after an interval.

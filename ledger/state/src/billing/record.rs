@@ -44,8 +44,12 @@ impl State {
         let recorded = self.readings.register(id, interval);
         if recorded != Some(register) {
             self.check_register_time(&meter, interval)?;
-            if let Some(recorded) = recorded.filter(|_| !self.is_displaceable(id, interval)) {
-                if let Some(key) = key.filter(|_| !self.is_manual(id, interval)) {
+            if let Some(recorded) = recorded
+                && !self.is_displaceable(id, interval)
+            {
+                if let Some(key) = key
+                    && !self.is_manual(id, interval)
+                {
                     let meter = id;
                     let claimed = register;
                     self.readings.freeze(

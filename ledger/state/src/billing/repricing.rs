@@ -31,8 +31,9 @@ impl State {
         // A tariff that has dropped the band has no price for it, so the earlier one applies.
         let local = LocalQuarter::of(slot.at, self.registry.utc_offset_minutes());
         let setup = self.billing.setup(meter.id, target);
-        let has_band = setup
-            .is_some_and(|it| usize::from(it.band(local, self.day_kind(slot.at))) == slot.band);
+        let has_band = setup.is_some_and(|setup| {
+            usize::from(setup.band(local, self.day_kind(slot.at))) == slot.band
+        });
         let version = if has_band {
             target
         } else {
@@ -50,7 +51,9 @@ impl State {
             let billed =
                 self.registry
                     .retail_as_of(self.tariff_of(point, target), version, slot.at);
-            if let Some((settled, billed)) = settled.zip(billed).filter(|it| it.0 != it.1) {
+            if let Some((settled, billed)) =
+                settled.zip(billed).filter(|prices| prices.0 != prices.1)
+            {
                 let energy = self.billing.repriced.entry((point, settled, billed));
                 *energy = narrow(wide(*energy) + sign * slot.energy);
             }
@@ -59,7 +62,12 @@ impl State {
 
     /// Counts the price differences as grid purchases, and returns the changes to the bills' lines.
     pub(super) fn take_repriced_lines(&mut self, first: DeliveryInterval) -> Map<LineKey, GridUse> {
-        let rows = Vec::from_iter(self.billing.repriced.iter().map(|(key, it)| (*key, *it)));
+        let rows = Vec::from_iter(
+            self.billing
+                .repriced
+                .iter()
+                .map(|(key, prices)| (*key, *prices)),
+        );
         clear(&mut self.billing.repriced);
 
         let mut changes: Map<LineKey, GridUse> = Map::new();
@@ -70,7 +78,7 @@ impl State {
                 self.billing.lines.get(&key(settled)),
                 changes.get(&key(settled)),
             ];
-            let moved = wide(energy).min(parts.into_iter().flatten().map(|it| it.energy).sum());
+            let moved = wide(energy).min(parts.into_iter().flatten().map(|part| part.energy).sum());
             if moved <= 0 {
                 continue;
             }

@@ -52,14 +52,14 @@ impl State {
         }
         for at in &energies {
             self.billing.energies.remove(&(id, *at));
-            self.mark_revised(id, *at, |it| it.energy = true);
+            self.mark_revised(id, *at, |revised| revised.energy = true);
         }
         self.readings.put_breaks(&breaks);
         for (at, register) in &new {
             self.readings.put(&meter, *at, Some(*register));
         }
         for (at, _) in old.iter().chain(&new) {
-            self.mark_revised(id, *at, |it| it.register = true);
+            self.mark_revised(id, *at, |revised| revised.register = true);
         }
         for read in &revision.reads {
             let detail = ReadDetail {
@@ -72,7 +72,7 @@ impl State {
             self.billing
                 .energies
                 .insert((id, item.interval), item.energy);
-            self.mark_revised(id, item.interval, |it| it.energy = true);
+            self.mark_revised(id, item.interval, |revised| revised.energy = true);
         }
         self.reset_rates(&meter);
 
@@ -113,9 +113,11 @@ impl State {
             last: interval,
             registers: Vec::from_iter(read.is_none().then_some(reading)),
             reads: Vec::from_iter(read.map(|read| BillingRead { register, ..read })),
-            energies: energies
-                .filter(|_| !self.is_past_last_run(interval))
-                .collect(),
+            energies: if self.is_past_last_run(interval) {
+                Vec::new()
+            } else {
+                energies.collect()
+            },
             reason: reason.to_owned(),
         })
     }

@@ -61,7 +61,9 @@ impl FinalPeriod {
     pub(crate) fn substituted(&self, at: DeliveryInterval) -> Points<Vec<MeterKind>> {
         let all = self.energies(at).into_iter().flatten();
         all.filter(|(_, (_, estimated))| !estimated.is_empty())
-            .map(|(point, (_, estimated))| (point, estimated.iter().map(|it| it.1).collect()))
+            .map(|(point, (_, estimated))| {
+                (point, estimated.iter().map(|estimate| estimate.1).collect())
+            })
             .collect()
     }
 }
@@ -69,7 +71,10 @@ impl FinalPeriod {
 impl State {
     /// Resolves the points and their energy from an interval on, for at most `length` intervals.
     pub(crate) fn final_period(&self, first: DeliveryInterval, length: u64) -> FinalPeriod {
-        let month_end = self.billing.locked_range().map_or(first, |it| it.last);
+        let month_end = self
+            .billing
+            .locked_range()
+            .map_or(first, |locked| locked.last);
         let mut last = first.plus(length - 1).min(month_end).max(first);
         if last > first {
             let changes = self.roster_changes(first).into_iter();
@@ -79,7 +84,7 @@ impl State {
         let roster = self.roster(first);
         debug_assert!(last == first || roster == self.roster(last));
         let energy = self.is_energy_fixed(first).then(|| {
-            let finish = |it: Sums| (it.energy(), it.into_estimated());
+            let finish = |sums: Sums| (sums.energy(), sums.into_estimated());
             let points = self
                 .fixed_points(IntervalRange::new(first, last))
                 .into_iter();
@@ -118,8 +123,8 @@ impl State {
         });
         let points = Vec::from_iter(points);
 
-        let active = points.iter().filter(|it| it.is_active);
-        let tariffs = active.map(|it| it.tariff).collect();
+        let active = points.iter().filter(|point| point.is_active);
+        let tariffs = active.map(|point| point.tariff).collect();
         Roster { points, tariffs }
     }
 
@@ -158,11 +163,13 @@ impl State {
         at: DeliveryInterval,
     ) -> (ParkTerms, Vec<(PointId, PointTerms)>) {
         let (park, prices) = self.final_price_list(at, roster.tariffs.iter().copied());
-        let landlord = self.months.terms_at(at).map(|it| it.residue_owner);
+        let landlord = self.months.terms_at(at).map(|terms| terms.residue_owner);
         let enrolls_all = self.enrolls_all(at);
-        let admits_estimates = self
-            .admits_estimates(at)
-            .filter(|_| at < self.billing.first_unlocked());
+        let admits_estimates = if at < self.billing.first_unlocked() {
+            self.admits_estimates(at)
+        } else {
+            None
+        };
         let mut pins = self.pins.of_interval(at).peekable();
 
         let mut all = Vec::with_capacity(roster.points.len());

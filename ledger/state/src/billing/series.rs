@@ -280,7 +280,9 @@ impl Estimator<'_> {
                     let downstream = if is_misaligned { 0 } else { downstream };
                     slot(at, measured.map_or(downstream, wide), measured, None)
                 });
-            slots.extend(open.filter(|it| it.point.is_some() || it.is_actual || it.known > 0));
+            slots.extend(
+                open.filter(|slot| slot.point.is_some() || slot.is_actual || slot.known > 0),
+            );
         }
         slots
     }

@@ -206,7 +206,11 @@ impl State {
         let parent = self.billing.setup(meter.id, at)?.parent?;
         let point = self.registry.tenancy().point_of(meter, at);
         let parent = self.registry.meters().get(&parent);
-        parent.filter(|_| self.import_sign(meter, point) != 0)
+        if self.import_sign(meter, point) != 0 {
+            parent
+        } else {
+            None
+        }
     }
 
     /// The point that pays for a meter's interval, or `None` while the unit is vacant.

@@ -22,10 +22,10 @@ impl State {
         inputs.has_spot_feed_in = registry
             .spot()
             .at(period.last)
-            .is_some_and(|it| it.feed_in.factor > 0);
+            .is_some_and(|spot| spot.feed_in.factor > 0);
         inputs.factor = Some(self.mean_factor(period));
         inputs.drafted_output = draft.map(|_| self.measured_output(period));
-        inputs.drafted_curve = draft.map(|it| it.net_import.clone());
+        inputs.drafted_curve = draft.map(|draft| draft.net_import.clone());
         inputs.drafted_without_export = draft.map(|_| self.rules_out_export(period));
 
         for (id, point) in registry.points().iter() {
@@ -44,7 +44,7 @@ impl State {
     /// Whether a main meter counts the park's export by some interval.
     pub fn has_export_meter(&self, at: DeliveryInterval) -> bool {
         let mut meters = self.registry.boundary().iter();
-        meters.any(|it| it.kind == MeterKind::Export && it.from <= at)
+        meters.any(|main| main.kind == MeterKind::Export && main.from <= at)
     }
 
     /// The last factor of a period, with the mean of all its values.
@@ -65,15 +65,21 @@ impl State {
     /// used all that was delivered. Whatever the others used can then not have left the park.
     pub fn rules_out_export(&self, period: IntervalRange) -> bool {
         let meters = self.registry.meters().iter().map(|(_, meter)| meter);
-        let sources = Vec::from_iter(meters.filter(|it| it.kind.is_credit()));
+        let sources = Vec::from_iter(meters.filter(|meter| meter.kind.is_credit()));
 
         period.intervals().all(|at| {
-            let active = sources.iter().filter(|it| self.occupant(it, at).is_some());
-            let delivered: Option<i128> = active.map(|it| self.measured(it.id, at).map(wide)).sum();
+            let active = sources
+                .iter()
+                .filter(|source| self.occupant(source, at).is_some());
+            let delivered: Option<i128> = active
+                .map(|source| self.measured(source.id, at).map(wide))
+                .sum();
             match delivered {
                 None => false,
                 Some(0) => true,
-                Some(_) => self.measured_net_export(at).is_some_and(|it| it <= 0),
+                Some(_) => self
+                    .measured_net_export(at)
+                    .is_some_and(|export| export <= 0),
             }
         })
     }
@@ -95,7 +101,7 @@ impl State {
     /// The generation of an unclosed month, in the intervals that all meters of a point measured.
     pub fn measured_output(&self, period: IntervalRange) -> MeasuredOutput {
         let meters = self.registry.meters().iter().map(|(_, meter)| meter);
-        let meters = Vec::from_iter(meters.filter(|it| it.kind == MeterKind::Generation));
+        let meters = Vec::from_iter(meters.filter(|meter| meter.kind == MeterKind::Generation));
         let mut output = MeasuredOutput::default();
 
         for at in period.intervals().take_while(|_| !meters.is_empty()) {
@@ -105,7 +111,7 @@ impl State {
                     let sum = points.entry(point).or_insert(Some(0));
                     *sum = sum
                         .zip(self.measured(meter.id, at))
-                        .map(|(sum, it)| sum + wide(it));
+                        .map(|(sum, energy)| sum + wide(energy));
                 }
             }
             for (point, energy) in points {

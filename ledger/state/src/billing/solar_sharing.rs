@@ -52,7 +52,7 @@ impl Default for SolarSharing {
 impl SolarSharing {
     /// The first interval of the rules, once edition 10 is recorded.
     pub fn from(&self) -> Option<DeliveryInterval> {
-        self.start.get(&()).map(|it| it.rules)
+        self.start.get(&()).map(|start| start.rules)
     }
 
     /// All of the plants' own feed-in prices with their first intervals, by point.
@@ -170,7 +170,7 @@ impl State {
         let has_left = |(point, terms): &&(PointId, PointTerms)| {
             let given = self.registry.instructions().get(point);
             let chosen = PointTerms {
-                enrolled: given.is_none_or(|it| it.enrolled),
+                enrolled: given.is_none_or(|terms| terms.enrolled),
                 ..*terms
             };
             !self
@@ -199,7 +199,9 @@ impl State {
 
         let mut rules = self.solar_rules(at, self.finally_excluded_points(at));
         let pinned = self.billing.solar.pinned.at(at);
-        rules.withholders = pinned.map(|it| it.withholders.clone()).unwrap_or_default();
+        rules.withholders = pinned
+            .map(|pinned| pinned.withholders.clone())
+            .unwrap_or_default();
         rules
     }
 
@@ -209,16 +211,19 @@ impl State {
         excluded: impl Iterator<Item = PointId>,
     ) -> SolarRules {
         let solar = &self.billing.solar;
-        let landlord = self.months.terms_at(at).map(|it| it.residue_owner);
+        let landlord = self.months.terms_at(at).map(|terms| terms.residue_owner);
         let points = self.registry.points().iter();
-        let own = points.filter(|(id, it)| {
-            Some(it.participant) == landlord && self.is_landlords_plant(**id, at)
+        let own = points.filter(|(id, point)| {
+            Some(point.participant) == landlord && self.is_landlords_plant(**id, at)
         });
         let own = Vec::from_iter(own.map(|(id, _)| *id));
 
         let mut rules = SolarRules::default();
         rules.is_active = true;
-        rules.certifies_untraded = solar.start.get(&()).is_some_and(|it| it.certificates <= at);
+        rules.certifies_untraded = solar
+            .start
+            .get(&())
+            .is_some_and(|start| start.certificates <= at);
         rules.non_bidders = excluded.chain(own.iter().copied()).collect();
         rules.non_bidders.sort_unstable();
         rules.non_bidders.dedup();

@@ -105,7 +105,7 @@ impl State {
         for ((point, settled, billed), _) in billing.repriced.iter() {
             let is_bounded = [settled, billed]
                 .iter()
-                .all(|it| it.0.unsigned_abs() < 1 << 40);
+                .all(|price| price.0.unsigned_abs() < 1 << 40);
             check(
                 table_number::REPRICED_BANDS,
                 is_bounded && self.registry.points().contains(point),
@@ -134,8 +134,8 @@ impl State {
         }
 
         for (_, closing) in billing.closings.iter() {
-            let is_near = billing.locked_range().is_some_and(|it| {
-                (it.last..=it.last.plus(GAP_INTERVALS_MAX)).contains(&closing.reach)
+            let is_near = billing.locked_range().is_some_and(|locked| {
+                (locked.last..=locked.last.plus(GAP_INTERVALS_MAX)).contains(&closing.reach)
             });
             let mut rates = closing.rates.iter().flat_map(|rates| rates.bands);
             check(

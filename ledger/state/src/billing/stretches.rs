@@ -95,7 +95,7 @@ impl State {
         let tenancy = self.registry.tenancy();
         for (from, point) in tenancy.points_of(meter) {
             changes.push(from);
-            changes.extend(self.registry.points().get(&point).map(|it| it.from));
+            changes.extend(self.registry.points().get(&point).map(|row| row.from));
             changes.extend(tenancy.end(point));
         }
     }
@@ -116,7 +116,7 @@ impl State {
 
     pub(super) fn payer_history(&self, meter: &Meter, range: IntervalRange) -> PayerHistory {
         let stretches = self.stretches(meter, range).into_iter();
-        let rows = stretches.map(|it| (it.last, self.payers(meter, it.first)));
+        let rows = stretches.map(|stretch| (stretch.last, self.payers(meter, stretch.first)));
         PayerHistory(rows.collect())
     }
 }
@@ -169,7 +169,7 @@ mod tests {
             Vec::from_iter(
                 split(range, changes)
                     .iter()
-                    .map(|it| (it.first.0, it.last.0)),
+                    .map(|part| (part.first.0, part.last.0)),
             )
         };
         assert_eq!(parts(5, 9, &[10, 9, 5, 7, 7, 1]), [(5, 6), (7, 8), (9, 9)]);

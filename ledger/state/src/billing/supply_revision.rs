@@ -126,7 +126,8 @@ impl State {
         let key = (offer.plant, self.clock().next_settlement);
         if from < key.1 && !self.billing.superseded.contains(&key) {
             let contracts = self.billing.contracts();
-            let own = contracts.filter(|it| it.offer.plant == offer.plant && it.from.is_some());
+            let own = contracts
+                .filter(|contract| contract.offer.plant == offer.plant && contract.from.is_some());
             let own = own.cloned().collect();
             self.billing.superseded.insert(key, own);
         }

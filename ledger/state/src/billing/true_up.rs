@@ -35,10 +35,9 @@ impl State {
 
         let tariffs = self.tariff_periods(range);
         let is_export = result.meter.kind == MeterKind::Export;
-        let points = result
-            .carried
+        let exported = if is_export { &result.carried[..] } else { &[] };
+        let points = exported
             .iter()
-            .filter(|_| is_export)
             .filter_map(|slot| self.occupant(&result.meter, slot.priced_at));
         let siblings: Map<_, _> = Set::from_iter(points)
             .into_iter()
@@ -102,7 +101,9 @@ impl State {
     /// The kind of energy at whose price a meter is trued up, given its point's meters. Under a
     /// reading rule, the export of a solar plant earns the feed-in price, as it does on a bill.
     pub(super) fn priced_kind(&self, kind: MeterKind, siblings: &[&Meter]) -> MeterKind {
-        let is_solar = siblings.iter().any(|it| it.kind == MeterKind::Generation);
+        let is_solar = siblings
+            .iter()
+            .any(|sibling| sibling.kind == MeterKind::Generation);
         if kind == MeterKind::Export && is_solar && self.closes_by_periods() {
             MeterKind::Generation
         } else {
@@ -187,7 +188,10 @@ impl State {
         value: i128,
     ) -> (i128, i128) {
         let added = -sign * energy;
-        let Some(deficit) = self.billing.deficits.get_mut(&point).filter(|_| added > 0) else {
+        if added <= 0 {
+            return (energy, value);
+        }
+        let Some(deficit) = self.billing.deficits.get_mut(&point) else {
             return (energy, value);
         };
         let offset = added.min(wide(*deficit));

@@ -87,7 +87,7 @@ impl State {
         };
         let mut imports: Vec<Import> = curves(MeterKind::Import).map(with_bands).collect();
 
-        let all = Vec::from_iter(imports.iter().map(|it| &it.curve).chain(&exports));
+        let all = Vec::from_iter(imports.iter().map(|import| &import.curve).chain(&exports));
         let runs = runs(&all);
         if !runs.is_empty() {
             let supply = self.each_interval(&own, point, occupied, Sums::supply);
@@ -96,13 +96,13 @@ impl State {
             }
         }
 
-        for curve in imports.iter().map(|it| &it.curve).chain(&exports) {
+        for curve in imports.iter().map(|import| &import.curve).chain(&exports) {
             self.store(curve, occupied);
         }
 
         for plant in self.plants(&own) {
             let curve = self.curve(&plant, point, occupied);
-            if let Some(mut curve) = curve.filter(|it| it.is_free.contains(&true)) {
+            if let Some(mut curve) = curve.filter(|curve| curve.is_free.contains(&true)) {
                 let loads = self.each_interval(&own, point, occupied, Sums::implied_load);
                 cover_exports(&mut curve, &loads);
                 self.store(&curve, occupied);
@@ -168,16 +168,20 @@ impl State {
                         .is_some()
             };
 
-            curve.values.push(fixed.map_or(0, |it| wide(it.energy)));
+            curve
+                .values
+                .push(fixed.map_or(0, |value| wide(value.energy)));
             curve
                 .is_free
-                .push(fixed.is_some_and(|it| !it.actual) && !is_measured());
+                .push(fixed.is_some_and(|value| !value.actual) && !is_measured());
             curve.is_read.push(
                 is_in_place
                     && at <= closing.register
                     && self.readings.register(meter.id, at).is_some(),
             );
-            curve.payers.push(occupant.map(|it| (it, parent)));
+            curve
+                .payers
+                .push(occupant.map(|occupant| (occupant, parent)));
         }
 
         Some(curve)
@@ -187,9 +191,11 @@ impl State {
     pub(super) fn tariff_price(&self, point: PointId, at: DeliveryInterval) -> Option<Price> {
         let registry = &self.registry;
         let tariff = registry.lease_of(self.point(point), at).tariff;
-        registry
-            .retail_at(tariff, at)
-            .filter(|_| registry.spot().at(at).is_none())
+        if registry.spot().at(at).is_none() {
+            registry.retail_at(tariff, at)
+        } else {
+            None
+        }
     }
 
     fn price_bands(
@@ -213,7 +219,7 @@ impl State {
         for (index, at) in occupied
             .intervals()
             .enumerate()
-            .filter(|it| curve.is_free[it.0])
+            .filter(|slot| curve.is_free[slot.0])
         {
             let billing = &mut self.billing;
             let new = curve.values[index];
@@ -240,8 +246,12 @@ fn runs(curves: &[&Curve]) -> Vec<Vec<usize>> {
     let estimated = Vec::from_iter((0..length).filter(is_estimated));
     let continues = |a: &usize, b: &usize| {
         a + 1 == *b
-            && curves.iter().all(|it| it.payers[*a] == it.payers[*b])
-            && curves.iter().any(|it| it.is_free[*a] && !it.is_read[*a])
+            && curves
+                .iter()
+                .all(|curve| curve.payers[*a] == curve.payers[*b])
+            && curves
+                .iter()
+                .any(|curve| curve.is_free[*a] && !curve.is_read[*a])
     };
     estimated
         .chunk_by(continues)
@@ -276,13 +286,17 @@ fn separate(run: &[usize], imports: &mut [Import], exports: &mut [Curve], supply
     let mut is_exporting: Vec<bool> = measured.iter().map(|energy| *energy > 0).collect();
 
     let mut order = run.to_vec();
-    order.retain(|i| imports.iter().all(|it| it.curve.fixed(*i) == 0));
+    order.retain(|i| imports.iter().all(|import| import.curve.fixed(*i) == 0));
     order.sort_by_key(|i| Reverse(spare[i - start]));
     for (spare, measured) in spare.iter_mut().zip(measured) {
         *spare -= measured;
     }
 
-    let mut headrooms = Vec::from_iter(imports.iter().map(|it| headroom(it, run, &is_exporting)));
+    let mut headrooms = Vec::from_iter(
+        imports
+            .iter()
+            .map(|import| headroom(import, run, &is_exporting)),
+    );
     for export in exports.iter_mut() {
         let free = export.free_in(run);
         let mut left: i128 = export.values_at(&free).iter().sum();
@@ -324,12 +338,14 @@ fn separate(run: &[usize], imports: &mut [Import], exports: &mut [Curve], supply
 fn reserve(index: usize, imports: &[Import], headrooms: &mut [Map<PriceBand, i128>]) -> bool {
     let affected = || {
         let all = imports.iter().enumerate();
-        all.filter(|(_, it)| it.curve.is_free[index])
-            .map(|(place, it)| (place, it.bands[index], rating(&it.curve.meter)))
+        all.filter(|(_, import)| import.curve.is_free[index])
+            .map(|(place, import)| (place, import.bands[index], rating(&import.curve.meter)))
     };
     let fits = affected().all(|(place, band, room)| headrooms[place].get(&band) >= Some(&room));
-    for (place, band, room) in affected().filter(|_| fits) {
-        *headrooms[place].entry(band).or_default() -= room;
+    if fits {
+        for (place, band, room) in affected() {
+            *headrooms[place].entry(band).or_default() -= room;
+        }
     }
     fits
 }

@@ -37,7 +37,7 @@ impl Browsers {
         sum(self
             .deposits()
             .chain(self.notes())
-            .filter(|it| it.traded || it.participant == participant))
+            .filter(|deposit| deposit.traded || deposit.participant == participant))
     }
 
     fn deposits_of(&self, participant: ParticipantId) -> impl Iterator<Item = &UnconfirmedDeposit> {
@@ -49,7 +49,7 @@ impl Browsers {
     fn deposit(&self, id: DepositId) -> Option<&UnconfirmedDeposit> {
         self.deposits
             .get(&(id.participant, id.entry))
-            .filter(|it| it.amount == id.amount)
+            .filter(|deposit| deposit.amount == id.amount)
     }
 
     /// The unconfirmed deposit that an action reverses.
@@ -74,7 +74,11 @@ impl Browsers {
         let key = (id.participant, id.entry);
         [&mut self.deposits, &mut self.notes]
             .into_iter()
-            .find(|table| table.get(&key).is_some_and(|it| it.amount == id.amount))
+            .find(|table| {
+                table
+                    .get(&key)
+                    .is_some_and(|deposit| deposit.amount == id.amount)
+            })
     }
 
     pub(crate) fn confirm(&mut self, id: DepositId) -> Result<(), Rejection> {
@@ -101,8 +105,8 @@ impl State {
                 }
             }
             Action::CancelNote { event } => {
-                let row = self.browsers.notes().find(|it| it.entry == event);
-                if let Some(participant) = row.map(|it| it.participant) {
+                let row = self.browsers.notes().find(|note| note.entry == event);
+                if let Some(participant) = row.map(|note| note.participant) {
                     self.browsers.notes.remove(&(participant, event));
                 }
             }
@@ -125,7 +129,11 @@ impl State {
                     .insert((participant, deposit.entry), deposit);
             }
             Action::ReversePayment { participant, .. } => {
-                if let Some(entry) = self.browsers.reversed_by(&body.action).map(|it| it.entry) {
+                if let Some(entry) = self
+                    .browsers
+                    .reversed_by(&body.action)
+                    .map(|deposit| deposit.entry)
+                {
                     self.browsers.deposits.remove(&(participant, entry));
                 }
             }
@@ -169,10 +177,10 @@ impl State {
             .browsers
             .deposits_of(tenant)
             .chain(notes.map(|(_, note)| note))
-            .filter(|it| !it.traded)
+            .filter(|deposit| !deposit.traded)
             .map(UnconfirmedDeposit::id)
             .collect();
-        unmarked.sort_by_key(|it| it.entry);
+        unmarked.sort_by_key(|deposit| deposit.entry);
         let mut spare = self
             .accounts
             .get(AccountId::Participant(tenant))
@@ -190,5 +198,5 @@ impl State {
 }
 
 fn sum<'a>(deposits: impl Iterator<Item = &'a UnconfirmedDeposit>) -> Money {
-    Money(deposits.fold(0, |sum, it| sum.saturating_add(it.amount.0)))
+    Money(deposits.fold(0, |sum, deposit| sum.saturating_add(deposit.amount.0)))
 }

@@ -172,10 +172,14 @@ impl State {
             self.registry
                 .keys()
                 .get(key)
-                .is_some_and(|it| it.revoked.is_some())
+                .is_some_and(|record| record.revoked.is_some())
         };
         let orphans = self.browsers.select(|row| {
-            is_revoked(&row.key) || row.authorities.iter().any(|it| is_revoked(&it.by))
+            is_revoked(&row.key)
+                || row
+                    .authorities
+                    .iter()
+                    .any(|authority| is_revoked(&authority.by))
         });
         for key in orphans {
             self.browsers.keys.remove(&key);
@@ -189,9 +193,13 @@ impl State {
 impl Browsers {
     /// Makes the successor of a rotated key responsible for its grants.
     pub(crate) fn hand_over(&mut self, old: &PublicKey, new: PublicKey) {
-        for key in self.select(|row| row.authorities.iter().any(|it| it.by == *old)) {
+        for key in self.select(|row| row.authorities.iter().any(|authority| authority.by == *old)) {
             let row = self.keys.get_mut(&key).expect("the key was just selected");
-            for authority in row.authorities.iter_mut().filter(|it| it.by == *old) {
+            for authority in row
+                .authorities
+                .iter_mut()
+                .filter(|authority| authority.by == *old)
+            {
                 authority.by = new;
             }
         }

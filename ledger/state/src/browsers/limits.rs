@@ -45,8 +45,10 @@ impl State {
             let is_extended = note_limits.is_some() && self.knows_note_limits(grant);
             let mut permissions = grant.terms.limits.permissions.iter();
             revokes_itself
-                || permissions
-                    .any(|it| it.covers(action) || is_extended && it.covers_with_note_limit(action))
+                || permissions.any(|permission| {
+                    permission.covers(action)
+                        || is_extended && permission.covers_with_note_limit(action)
+                })
         };
         let authority = browser
             .current(self.clock().time)
@@ -152,8 +154,12 @@ impl Check<'_> {
                 .try_for_each(|entry| self.pool(*point, entry.ask_limit, entry.bid_limit)),
             Action::OfferSupply(offer) if offer.is_valid() => self.contract(offer, Side::Sell),
             Action::AcceptSupply { contract } => {
-                let found = self.state.billing.contracts().find(|it| it.id == *contract);
-                found.map_or(Ok(()), |it| self.contract(&it.offer, Side::Buy))
+                let found = self
+                    .state
+                    .billing
+                    .contracts()
+                    .find(|known| known.id == *contract);
+                found.map_or(Ok(()), |known| self.contract(&known.offer, Side::Buy))
             }
             Action::RevokeDelegate { key } => {
                 ensure(browsers.get(key).is_some(), Rejection::KeyUnknown)
@@ -186,7 +192,9 @@ impl Check<'_> {
             Action::SetGridLines { month, lines, .. } => {
                 self.utility_bill(*month, &[lines.power_factor, lines.overrun, lines.exports])
             }
-            Action::Backdate { .. } => action.backdated().map_or(Ok(()), |it| self.conditions(&it)),
+            Action::Backdate { .. } => action
+                .backdated()
+                .map_or(Ok(()), |inner| self.conditions(&inner)),
             _ => self.tenancy(action),
         }
     }
@@ -209,7 +217,8 @@ impl Check<'_> {
         };
         let is_consumption = |id: MeterId| {
             let meter = registry.meters().get(&id);
-            registry.boundary().get(id).is_none() && meter.is_none_or(|it| !it.kind.is_credit())
+            registry.boundary().get(id).is_none()
+                && meter.is_none_or(|meter| !meter.kind.is_credit())
         };
 
         let is_allowed = match action {
@@ -323,7 +332,7 @@ impl Check<'_> {
                 .registry
                 .points()
                 .get(point)
-                .map(|it| it.participant)
+                .map(|row| row.participant)
         };
         let buyers = offer
             .buyers

@@ -19,7 +19,11 @@ impl State {
     /// Records when edition 8 starts, so that existing grants gain no new permissions.
     pub(crate) fn start_note_limits(&mut self) {
         let now = self.clock().time;
-        if self.browsers.active(now).any(|it| it.participant.is_none()) {
+        if self
+            .browsers
+            .active(now)
+            .any(|browser| browser.participant.is_none())
+        {
             self.browsers.note_limits_from.insert((), now);
         }
     }
@@ -34,8 +38,9 @@ impl State {
     /// The limits of the registrar's current grant, if they include a note limit.
     pub fn note_limits<'a>(&self, browser: &'a BrowserKey) -> Option<&'a BrowserLimits> {
         let mut grants = browser.current(self.clock().time);
-        let grant = grants.find(|it| it.role == Role::Registrar && self.knows_note_limits(it))?;
-        Some(&grant.terms.limits).filter(|it| it.event_amount > Money::ZERO)
+        let grant =
+            grants.find(|grant| grant.role == Role::Registrar && self.knows_note_limits(grant))?;
+        Some(&grant.terms.limits).filter(|limits| limits.event_amount > Money::ZERO)
     }
 
     /// Whether a browser could countersign all of these notes in one event today.

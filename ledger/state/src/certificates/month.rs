@@ -97,7 +97,7 @@ impl Months {
         let units = self
             .closed
             .get(&(point, month))
-            .map_or(0, |it| it.linked_tradable);
+            .map_or(0, |closed| closed.linked_tradable);
         WattHours(i64::from(units) * UNIT_WH)
     }
 

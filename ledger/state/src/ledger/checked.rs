@@ -40,7 +40,7 @@ impl SignatureCache {
     /// Forgets an event, and returns whether it was verified.
     pub(super) fn take(&mut self, event: &SignedEvent) -> bool {
         let removed = self.events.remove(event.signature());
-        self.bytes -= removed.as_ref().map_or(0, |it| it.bytes().len());
+        self.bytes -= removed.as_ref().map_or(0, |event| event.bytes().len());
         removed.as_ref() == Some(event)
     }
 
@@ -72,11 +72,14 @@ impl SignatureCache {
     fn verify(&mut self, claims: &[Claim<'_>]) -> Vec<bool> {
         if claims.is_empty() || self.verifier.is_sharing() {
             // Verify individually, to reuse the results of other nodes in this process.
-            let verify = |it: &Claim<'_>| self.verifier.verify(it.key, &it.message, it.signature);
-            return claims.iter().map(|it| verify(it).is_ok()).collect();
+            let verify = |claim: &Claim<'_>| {
+                self.verifier
+                    .verify(claim.key, &claim.message, claim.signature)
+            };
+            return claims.iter().map(|claim| verify(claim).is_ok()).collect();
         }
 
-        let keys = Vec::from_iter(claims.iter().map(|it| self.keys.get(it.key)));
+        let keys = Vec::from_iter(claims.iter().map(|claim| self.keys.get(claim.key)));
         verify_batch(claims.iter().zip(&keys).map(|(claim, key)| Check {
             key,
             message: &claim.message,
@@ -92,7 +95,7 @@ impl SignatureCache {
 
         let replaced = self.events.insert(*event.signature(), event.clone());
         self.bytes += event.bytes().len();
-        self.bytes -= replaced.map_or(0, |it| it.bytes().len());
+        self.bytes -= replaced.map_or(0, |event| event.bytes().len());
     }
 }
 
@@ -132,7 +135,7 @@ mod tests {
     fn cache_stays_within_its_limits_and_keeps_the_newest_event() {
         for (count, size) in [(EVENTS_MAX as u64 + 2, 1), (300, 30_000)] {
             let mut cache = SignatureCache::default();
-            for event in (0..2 * count).map(|it| event(it / 2, size)) {
+            for event in (0..2 * count).map(|index| event(index / 2, size)) {
                 cache.insert(&event);
                 assert_eq!(cache.get(event.bytes()), Some(&event));
                 assert_eq!(cache.bytes, cache.events.len() * event.bytes().len());

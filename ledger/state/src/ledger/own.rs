@@ -161,7 +161,9 @@ impl Replay<'_> {
     }
 
     fn apply<E>(&mut self) -> Result<(), OwnError<E>> {
-        if let Some(ledger) = self.ledger.as_mut().filter(|_| !self.batch.is_empty()) {
+        if let Some(ledger) = self.ledger.as_mut()
+            && !self.batch.is_empty()
+        {
             let applied = ledger.apply_leaves(&self.batch);
             applied.map_err(OwnError::Leaves)?;
             self.batch.clear();

@@ -66,10 +66,10 @@ impl State {
         let collected = row.collected;
         let residue_owner = row.residue_owner;
         let excess = self.resale_excess(month, bill)?;
-        let parts = excess
-            .as_ref()
-            .filter(|_| pays_refunds)
-            .map_or(&[][..], |excess| &excess.parts);
+        let parts = match &excess {
+            Some(excess) if pays_refunds => &excess.parts[..],
+            _ => &[],
+        };
         let residue = self.post_bill(collected, bill.amount, parts, 1)?;
 
         // Nothing below can be refused.

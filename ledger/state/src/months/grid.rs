@@ -299,9 +299,12 @@ impl State {
         let month = self.month_of(interval);
         for (point, line) in lines.iter() {
             let energy = i128::from(line.unmatched.need.0);
-            let Some(input) = inputs.get(point).filter(|_| energy != 0) else {
+            let Some(input) = inputs.get(point) else {
                 continue;
             };
+            if energy == 0 {
+                continue;
+            }
             let used = GridUse {
                 energy: sign * energy,
                 paid: sign * energy * i128::from(input.terms.retail.0),
@@ -368,9 +371,12 @@ impl State {
     ) -> Result<Option<Excess>, Rejection> {
         let grid = &self.months.grid;
         let resale = grid.resales.get(&month);
-        let Some(resale) = resale.filter(|_| bill.imported > WattHours::ZERO) else {
+        let Some(resale) = resale else {
             return Ok(None);
         };
+        if bill.imported <= WattHours::ZERO {
+            return Ok(None);
+        }
 
         let bought = grid.charges(month, bill);
         let allowed = resale_allowed(bought, (resale.sold, bill.imported), resale.cap_bp);
@@ -393,14 +399,12 @@ impl State {
         }
         let shared = proportion(WattHours(excess.0), &weights);
         let is_in_fen = self.month_status(month).is_some();
-        let parts = shared.into_iter().map(|(who, part)| {
-            (
-                who,
-                round_to_fen(part.0.into())
-                    .filter(|_| is_in_fen)
-                    .unwrap_or(Money(part.0)),
-            )
-        });
+        let parts = shared
+            .into_iter()
+            .map(|(who, part)| match round_to_fen(part.0.into()) {
+                Some(rounded) if is_in_fen => (who, rounded),
+                _ => (who, Money(part.0)),
+            });
 
         let fact = Fact::ResaleCapped {
             month,

@@ -125,7 +125,7 @@ impl State {
     ) {
         let ClosingOrder { id, order, .. } = due;
         let item = order.item;
-        let price = price.filter(|_| filled.0 > 0);
+        let price = if filled.0 > 0 { price } else { None };
         let offset = self.registry.utc_offset_minutes();
         let closed = Some((&item, filled));
         let delegations = &mut self.trading.delegations;

@@ -39,7 +39,7 @@ impl State {
 
         for (key, minimum) in self.orders.minimums.iter() {
             let order = self.orders.open.get(&key);
-            let holds = minimum.0 > 0 && order.is_some_and(|it| *minimum <= it.item.quantity);
+            let holds = minimum.0 > 0 && order.is_some_and(|order| *minimum <= order.item.quantity);
             let what = "is not a valid minimum fill for an open order";
             require(table_number::ORDER_MINIMUMS, holds, what)?;
         }

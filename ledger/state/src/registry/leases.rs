@@ -176,7 +176,7 @@ impl State {
         leases.is_amended(last)
             && leases
                 .at(point, last)
-                .is_some_and(|it| it.demand_price == Some(0))
+                .is_some_and(|lease| lease.demand_price == Some(0))
             || self.is_landlords_plant(point, last)
     }
 
@@ -190,14 +190,14 @@ impl State {
         };
         let is_plant = |point: &Point| {
             let mut meters = registry.meters.iter().map(|(_, meter)| meter);
-            point.generation_w > 0 || meters.any(|it| it.point == id && is_source(it.kind))
+            point.generation_w > 0 || meters.any(|meter| meter.point == id && is_source(meter.kind))
         };
         let landlord = self.months.terms_at(at).map(|terms| terms.residue_owner);
         registry.leases.is_amended(at)
             && registry
                 .points
                 .get(&id)
-                .is_some_and(|it| Some(it.participant) == landlord && is_plant(it))
+                .is_some_and(|point| Some(point.participant) == landlord && is_plant(point))
     }
 
     /// The pool rule that an interval's initial settlement used, ignoring main meters backdated
@@ -205,11 +205,11 @@ impl State {
     pub fn initial_pool_rule(&self, at: DeliveryInterval) -> PoolRule {
         let rule = self.pool_rule(at);
         let mut later = self.registry.leases.late_connections.range(at.next()..);
-        match later.next().filter(|_| rule.is_metered()) {
-            Some((_, first)) => PoolRule::Metered {
+        match later.next() {
+            Some((_, first)) if rule.is_metered() => PoolRule::Metered {
                 has_one_connection: first.is_some_and(|first| first <= at),
             },
-            None => rule,
+            _ => rule,
         }
     }
 

@@ -129,7 +129,7 @@ impl Members {
         match self.present.get(&()) {
             Some(membership) => membership.standing(node),
             None => {
-                let is_founder = self.founding.iter().any(|it| it.id == node);
+                let is_founder = self.founding.iter().any(|founder| founder.id == node);
                 is_founder.then_some(NodeStanding::Voter)
             }
         }
@@ -145,7 +145,7 @@ impl Members {
     /// A node's record, if it is currently a voter.
     pub fn voter(&self, id: NodeId) -> Option<&NodeRecord> {
         let votes = self.standing(id) == Some(NodeStanding::Voter);
-        self.node(id).filter(|_| votes)
+        if votes { self.node(id) } else { None }
     }
 
     /// Whether a node has or ever had this key.

@@ -155,7 +155,10 @@ impl Registry {
                 .keys
                 .iter()
                 .find(|(_, next)| next.role == role && next.added == ended);
-            key = *next.filter(|_| ended > record.added)?.0;
+            if ended <= record.added {
+                return None;
+            }
+            key = *next?.0;
         }
     }
 

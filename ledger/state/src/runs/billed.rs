@@ -48,7 +48,7 @@ impl FinalRun {
     }
 
     fn period(&mut self, state: &State, at: DeliveryInterval) -> &FinalPeriod {
-        self.period.take_if(|it| !it.contains(at));
+        self.period.take_if(|period| !period.contains(at));
         self.period
             .get_or_insert_with(|| state.final_period(at, self.length))
     }
@@ -162,7 +162,7 @@ impl State {
             let input = PointInput {
                 terms,
                 position: position_of(point),
-                energy: advance_to_point(&mut energies, point).map_or(unmetered, |it| it.0),
+                energy: advance_to_point(&mut energies, point).map_or(unmetered, |row| row.0),
             };
             (point, input)
         });

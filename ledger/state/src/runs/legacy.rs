@@ -25,7 +25,10 @@ impl State {
         &self,
         interval: DeliveryInterval,
     ) -> Option<(DeliveryInterval, DeliveryInterval)> {
-        let from = self.fair_from().filter(|_| self.is_fair(interval))?;
+        if !self.is_fair(interval) {
+            return None;
+        }
+        let from = self.fair_from()?;
         let first = self.runs.course()?.month.max(from);
         let last = interval.last_of_month(self.registry.utc_offset_minutes());
         let last = self
@@ -170,10 +173,13 @@ impl State {
 
     /// The basis of an estimate, or `None` if the interval is not fair or has actual readings.
     pub fn estimated(&self, meter: &Meter, interval: DeliveryInterval) -> Option<Estimated> {
+        if !self.is_fair(interval) {
+            return None;
+        }
         let estimator = Estimator {
             readings: &self.readings,
             meter,
-            from: self.fair_from().filter(|_| self.is_fair(interval))?,
+            from: self.fair_from()?,
         };
         estimator.basis(interval)
     }
@@ -182,8 +188,8 @@ impl State {
     pub fn energy_in_final_run(&self, meter: &Meter, interval: DeliveryInterval) -> Metered {
         let now = self.energies(interval).of(meter);
         let is_settled = self.readings.estimates().covers(interval);
-        match self.fair_month(interval).filter(|_| !is_settled) {
-            Some(range) if !now.actual => {
+        match self.fair_month(interval) {
+            Some(range) if !is_settled && !now.actual => {
                 let gaps = self.month_gaps(meter, range);
                 let energy = gaps.energies.iter().find(|(at, _)| *at == interval);
                 Metered {

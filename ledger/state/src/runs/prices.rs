@@ -66,7 +66,10 @@ impl State {
         self.fairness.check_text(source)?;
         let is_list = (1..=SPOT_PRICES_MAX).contains(&prices.len());
         let last = first.0.checked_add(prices.len() as u64);
-        let Some(end) = last.filter(|_| is_list).map(DeliveryInterval) else {
+        if !is_list {
+            return Err(Rejection::SpotPricesInvalid);
+        }
+        let Some(end) = last.map(DeliveryInterval) else {
             return Err(Rejection::SpotPricesInvalid);
         };
         if is_estimate {

@@ -95,7 +95,9 @@ impl RunRules {
         deliveries: &[SupplyDelivery],
     ) -> Result<Settlement, SettlementError> {
         let mut limits = self.limits.clone();
-        limits.pool_max = self.pool_bound.map(|it| it.pool_max(inputs, deliveries));
+        limits.pool_max = self
+            .pool_bound
+            .map(|bound| bound.pool_max(inputs, deliveries));
         settle_within(self.pool, park, inputs, deliveries, &limits)
     }
 }
@@ -143,7 +145,7 @@ impl State {
             Run::Final => self.final_park_terms(interval),
         };
         // Prices that were backdated after gate closure are not those of this settlement.
-        let retail = points.values().map(|it| it.terms.retail);
+        let retail = points.values().map(|input| input.terms.retail);
         let is_current = self.pinned_prices(interval, configured, retail) == park;
 
         SettlementRun {

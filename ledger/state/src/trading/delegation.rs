@@ -89,7 +89,8 @@ impl Delegations {
         for (key, row) in self.rows.iter() {
             let role = Role::Delegate(row.participant);
             let record = registry.keys().get(key);
-            let holds = record.is_some_and(|it| it.role == role && it.revoked.is_none());
+            let holds =
+                record.is_some_and(|record| record.role == role && record.revoked.is_none());
             let what = "refers to a key that is not an active delegate";
             require(table_number::DELEGATIONS, holds, what)?;
         }

@@ -135,9 +135,12 @@ impl State {
         volume: WattHours,
     ) {
         let day = day_of(interval, self.registry.utc_offset_minutes());
-        let Some(price) = price.filter(|_| self.trading.index.covers(day)) else {
+        let Some(price) = price else {
             return;
         };
+        if !self.trading.index.covers(day) {
+            return;
+        }
         let turnover = Turnover::of(volume, price);
         let row = self.trading.index.days.entry(day);
         match venue {

@@ -39,11 +39,11 @@ impl Browsers {
             }
         }
         for row in state.browsers.active(now) {
-            let grants = row.authorities.iter().map(|it| Grant {
-                is_treasurers: it.role == Role::Treasurer,
-                by: it.by,
-                terms: it.terms.clone(),
-                knows_note_limits: state.knows_note_limits(it),
+            let grants = row.authorities.iter().map(|authority| Grant {
+                is_treasurers: authority.role == Role::Treasurer,
+                by: authority.by,
+                terms: authority.terms.clone(),
+                knows_note_limits: state.knows_note_limits(authority),
             });
             browsers.grants.insert(row.key, grants.collect());
         }
@@ -56,11 +56,11 @@ impl Browsers {
             .get(&signer)
             .into_iter()
             .flatten()
-            .find(|it| !it.is_treasurers);
-        let by = inherited.map_or(signer, |it| it.by);
+            .find(|grant| !grant.is_treasurers);
+        let by = inherited.map_or(signer, |grant| grant.by);
         let is_treasurers = role == Some(Role::Treasurer);
         let grants = self.grants.entry(grant.key).or_default();
-        grants.retain(|it| it.is_treasurers != is_treasurers);
+        grants.retain(|earlier| earlier.is_treasurers != is_treasurers);
         grants.push(Grant {
             is_treasurers,
             by,
@@ -70,7 +70,12 @@ impl Browsers {
     }
 
     pub(super) fn rotate(&mut self, old: PublicKey, new: PublicKey) {
-        for grant in self.grants.values_mut().flatten().filter(|it| it.by == old) {
+        for grant in self
+            .grants
+            .values_mut()
+            .flatten()
+            .filter(|grant| grant.by == old)
+        {
             grant.by = new;
         }
     }
@@ -79,7 +84,7 @@ impl Browsers {
         let granted = self
             .grants
             .iter()
-            .filter(|(_, grants)| grants.iter().any(|it| keys.contains(&it.by)));
+            .filter(|(_, grants)| grants.iter().any(|grant| keys.contains(&grant.by)));
         granted.map(|(key, _)| *key).collect()
     }
 
@@ -94,19 +99,20 @@ impl Browsers {
             .grants
             .get(&body.author)?
             .iter()
-            .filter(|it| now < it.terms.expires)
+            .filter(|grant| now < grant.terms.expires)
             .peekable();
         if current.peek().is_none() {
             return Some(reason!("browser key {0} had expired", body.author));
         }
 
         let name = body.action.name();
-        let recent = current.clone().filter(|it| it.knows_note_limits);
-        let has_note_limit = |it: &Grant| !it.is_treasurers && it.terms.limits.event_amount.0 > 0;
+        let recent = current.clone().filter(|grant| grant.knows_note_limits);
+        let has_note_limit =
+            |grant: &Grant| !grant.is_treasurers && grant.terms.limits.event_amount.0 > 0;
         let is_within_note_limit = recent.clone().any(has_note_limit)
             && recent
-                .flat_map(|it| &it.terms.limits.permissions)
-                .any(|it| needs_note_limit(*it, &body.action));
+                .flat_map(|grant| &grant.terms.limits.permissions)
+                .any(|permission| needs_note_limit(*permission, &body.action));
 
         let is_allowed = current.any(|own| match &body.action {
             Action::RevokeDelegate { key } if *key == body.author => true,
@@ -122,7 +128,7 @@ impl Browsers {
                         && (has(Permission::Tenancies) || has(Permission::Approval)))
             }
             Action::Backdate { .. } => {
-                let inner = body.action.backdated().map_or("", |it| it.name());
+                let inner = body.action.backdated().map_or("", |inner| inner.name());
                 own.terms
                     .limits
                     .permissions
@@ -135,7 +141,7 @@ impl Browsers {
                 .limits
                 .permissions
                 .iter()
-                .any(|it| actions(*it).contains(&name)),
+                .any(|permission| actions(*permission).contains(&name)),
         });
 
         (outcome.contains(&0) && !is_allowed && !is_within_note_limit).then(|| {

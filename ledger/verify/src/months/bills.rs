@@ -54,10 +54,12 @@ impl Bills {
                 )
             }
             Fact::Billing(BillingFact::Billed(bill)) => {
-                let invoiced = self
-                    .invoiced
-                    .remove(&bill.participant)
-                    .filter(|_| participant == Some(bill.participant));
+                let removed = self.invoiced.remove(&bill.participant);
+                let invoiced = if participant == Some(bill.participant) {
+                    removed
+                } else {
+                    None
+                };
                 self.to_refund.0 += sum(bill, |kind| kind == LineKind::CapRefund);
                 let is_gathered = self.gathered.contains(&bill.participant);
                 return check_bill(
@@ -135,7 +137,7 @@ fn check_bill(bill: &Bill, (gross, vat_bp): (Money, u32), is_gathered: bool) -> 
     let has_bands = bill
         .lines
         .iter()
-        .filter(|it| it.kind == LineKind::GridEnergy)
+        .filter(|line| line.kind == LineKind::GridEnergy)
         .count()
         > 1;
     ensure(

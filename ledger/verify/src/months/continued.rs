@@ -34,7 +34,10 @@ impl MonthBooks {
 
         // A close that is under way may have reported its meters already.
         let is_closing = state.next_close().is_some()
-            || state.runs.course().is_some_and(|it| it.next != it.month);
+            || state
+                .runs
+                .course()
+                .is_some_and(|course| course.next != course.month);
         if is_closing && state.billing.reading_rules().next().is_some() {
             books.bills.gathered = state
                 .registry

@@ -28,13 +28,18 @@ impl Summary {
             .months
             .closed_at
             .is_some_and(|at| self.now < at.plus_millis(CHECKPOINT_DELAY_MS));
-        let latest = self.months.books.closes().next_back().map(|it| it.month);
+        let latest = self
+            .months
+            .books
+            .closes()
+            .next_back()
+            .map(|close| close.month);
         let is_cut = |month| self.is_cut || ends_at_close && Some(month) == latest;
-        for month in months.iter_mut().filter(|it| is_cut(it.month)) {
+        for month in months.iter_mut().filter(|month| is_cut(month.month)) {
             month
                 .overcharge
                 .iter_mut()
-                .for_each(|it| it.add_obstacle(OverchargeObstacle::Cut));
+                .for_each(|verdict| verdict.add_obstacle(OverchargeObstacle::Cut));
         }
         months
     }
@@ -48,9 +53,10 @@ impl Summary {
     pub fn office_readings(&self) -> Vec<OfficeReadings> {
         let month_of = |at| LocalMonth::of(at, self.utc_offset_minutes);
         let mut all = self.months.books.office_readings(&self.months.inputs);
-        all.retain(|it| {
-            self.month
-                .is_none_or(|month| (month_of(it.first)..=month_of(it.last)).contains(&month))
+        all.retain(|readings| {
+            self.month.is_none_or(|month| {
+                (month_of(readings.first)..=month_of(readings.last)).contains(&month)
+            })
         });
         all
     }
@@ -58,8 +64,8 @@ impl Summary {
     /// The identifiers that were taken back for any part of the period.
     pub fn retractions(&self) -> Vec<&Retraction> {
         let month_of = |at| LocalMonth::of(at, self.utc_offset_minutes);
-        let concerns = |it: &&Retraction| {
-            let months = month_of(it.from)..=month_of(it.until.minus(1));
+        let concerns = |retraction: &&Retraction| {
+            let months = month_of(retraction.from)..=month_of(retraction.until.minus(1));
             self.month.is_none_or(|month| months.contains(&month))
         };
         self.identifiers

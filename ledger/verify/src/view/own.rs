@@ -194,7 +194,7 @@ fn check_line(
     let sum = |wanted: Option<PostingKind>| -> i128 {
         let of_kind = postings
             .iter()
-            .filter(|(kind, _)| wanted.is_none_or(|it| it == *kind));
+            .filter(|(kind, _)| wanted.is_none_or(|wanted| wanted == *kind));
         of_kind.map(|(_, amount)| i128::from(amount.0)).sum()
     };
     if i128::from(line.contracted.0) != net_trades.energy

@@ -23,10 +23,10 @@ impl Holdings {
         &self,
         id: CertificateId,
     ) -> Option<(ParticipantId, WattHours)> {
-        let (holder, quantity) = *self
-            .unmoved
-            .get(&(id.origin, id.point))
-            .filter(|_| id.is_direct())?;
+        if !id.is_direct() {
+            return None;
+        }
+        let (holder, quantity) = *self.unmoved.get(&(id.origin, id.point))?;
         Some((holder, WattHours(quantity.into())))
     }
 

@@ -12,7 +12,7 @@ fn node_returns_after_any_number_of_missed_terms() {
         for node in &mut park.nodes[..2] {
             node.durable.hard_state.term += missed;
         }
-        park.nodes = park.nodes.drain(..).map(|it| it.restart(3)).collect();
+        park.nodes = park.nodes.drain(..).map(|node| node.restart(3)).collect();
 
         park.tick(80);
         park.submit(3, 1, &event(3, 1));
