@@ -162,6 +162,7 @@ test("Home shows arrears, how to pay, and the month's cost with its demand charg
   const draft = bills.find((it) => it.participant === id);
   await page.reload();
   assert.equal(await number(page, "#cost .amount"), draft.total / 1e9);
+  await page.click("#cost summary");
   assert.equal(
     await number(page, "#cost dd >> nth=1"),
     draft.lines.find((it) => it.kind === "demand").amount / 1e9,

@@ -150,11 +150,13 @@ fn last_bill(page: &Home, details: &Details<'_>, links: Links) -> Markup {
     let hours = cheapest_hours(details.prices);
     let is_untimed = hours.len() > 1 && hand_read.flatten().is_some_and(Bill::has_estimated_hours);
 
-    // The last bill is often exactly what the account's card says is due.
+    // The last bill is often exactly what is due, or the cost of a former tenant's last month.
     let due = page.summary.figures()[0].1.abs();
-    let title = |invoice: &Invoice| match invoice.total() {
-        total if i128::from(total.0).abs() == due => month_name(invoice.month),
-        total => tr!("{0}: {1}", invoice.month, shown::amount(total)),
+    let title = |invoice: &Invoice| match i128::from(invoice.total().0) {
+        total if total.abs() == due || total == page.cost.total && hand_read.is_none() => {
+            month_name(invoice.month)
+        }
+        total => tr!("{0}: {1}", invoice.month, shown::money(total)),
     };
 
     html! { section id="last-bill" {
@@ -290,6 +292,15 @@ fn month(page: &Home, contracts: &[String], links: Links) -> Markup {
     let mut carbon = footprint.map(|it| it.figures()).unwrap_or_default();
     carbon.retain(|(_, value)| trades.iter().all(|it| it.1 != *value));
 
+    let charges = [
+        (Measure::Charges.label(), cost.energy),
+        (tr!("Demand charge"), cost.demand.unwrap_or(0)),
+        (tr!("Fees and adjustments"), cost.other),
+    ];
+    let charges = charges.into_iter().filter(|(_, amount)| is_part(*amount));
+    let charges = charges.map(|(label, amount)| (label, shown::money(amount)));
+    let parts = Vec::from_iter(charges.chain(carbon));
+
     html! { section id="cost" {
         (card_head(&title, &address, &tr!("Details")))
         (amount(cost.total))
@@ -297,20 +308,12 @@ fn month(page: &Home, contracts: &[String], links: Links) -> Markup {
             @if cost.total < 0 { (tr!("Your sales exceed your charges")) }
             @else { (tr!("So far, including VAT")) }
         }
-        dl.facts {
-            @if is_part(cost.energy) {
-                dt { (Measure::Charges.label()) } dd { (shown::money(cost.energy)) }
-            }
-            @if cost.demand.is_none_or(is_part) {
-                dt { (tr!("Demand charge")) }
-                dd { (cost.demand.map_or_else(|| tr!("Not yet known"), shown::money)) }
-            }
-            @if is_part(cost.other) {
-                dt { (tr!("Fees and adjustments")) } dd { (shown::money(cost.other)) }
-            }
-        }
-        (facts(&carbon))
-        @if let Some(text) = footprint.and_then(|it| it.purposes()) { p.soft { (text) } }
+        @if cost.demand.is_none() { (facts(&[(tr!("Demand charge"), tr!("Not yet known"))])) }
+        @if !parts.is_empty() { details {
+            summary { (tr!("Charges, green share and CO₂")) }
+            (facts(&parts))
+            @if let Some(text) = footprint.and_then(|it| it.purposes()) { p.soft { (text) } }
+        } }
         (traded(&trades, &total.day, contracts))
         @if let Some(battery) = page.month.battery { dl.facts.savings {
             dt { (tr!("Battery savings")) } dd { (shown::amount(battery.money)) }
