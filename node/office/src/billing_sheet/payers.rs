@@ -60,6 +60,8 @@ struct Decider<'a, 'b> {
     billed: BTreeMap<String, &'a SheetRow>,
     /// The row above, if a tenant pays for it.
     above: Option<&'a SheetRow>,
+    /// Whether it is still open if that row's tenant is a new one.
+    is_above_renamed: bool,
     /// The payer and the line of each new meter's number so far.
     numbers: BTreeMap<&'a str, (String, u64)>,
 }
@@ -88,6 +90,7 @@ pub(super) fn decide<'a>(
         payers: BTreeMap::new(),
         billed: BTreeMap::new(),
         above: None,
+        is_above_renamed: false,
         numbers: BTreeMap::new(),
     };
     for row in rows.iter().filter(|row| row.kind == RowKind::Tenant) {
@@ -154,6 +157,7 @@ impl<'a> Decider<'a, '_> {
         }
 
         self.above = row.payer().map(|_| source);
+        self.is_above_renamed = row.status == RowStatus::Renamed;
         if let Some(payer) = row.payer() {
             self.payers.insert(&source.key, payer.to_owned());
             self.billed.insert(payer.to_owned(), source);
@@ -420,7 +424,7 @@ impl<'a> Decider<'a, '_> {
             _ => Fit::Same,
         };
 
-        let wanted = self.wanted(row, registered, &holder);
+        let wanted = self.wanted(row, meter, registered, &holder);
         let is_confirmed =
             row.answers.is_same_tenant || wanted.as_ref().is_some_and(|(_, name)| *name == holder);
         row.kind = registered;
@@ -470,6 +474,7 @@ impl<'a> Decider<'a, '_> {
     fn wanted(
         &self,
         row: &mut ConvertedRow<'_>,
+        meter: MeterId,
         registered: RowKind,
         holder: &str,
     ) -> Option<(RowKind, String)> {
@@ -487,9 +492,14 @@ impl<'a> Decider<'a, '_> {
         if kind == RowKind::CommonArea {
             return (kind != registered).then(|| (kind, OPERATOR_NAME.to_owned()));
         }
-        // Under another name, `tenant` does not say whether the tenant is the same.
+        // Under another name, `tenant` does not say whether the tenant is the same. A row without a
+        // name of its own follows a correction of the row above.
         let was_set_apart = registered != kind || separate_name(row.source) == holder;
-        let named = (was_set_apart && row.tenant != holder).then(|| row.tenant.clone());
+        let follows_above = row.source.is_continued
+            && !self.is_above_renamed
+            && self.correctable_since(meter).is_some();
+        let is_stated = was_set_apart || follows_above;
+        let named = (is_stated && row.tenant != holder).then(|| row.tenant.clone());
         Some((kind, self.answered_payer(row).or(named)?))
     }
 
