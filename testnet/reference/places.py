@@ -227,8 +227,8 @@ def of_regulator(park: Node) -> dict[str, Figures]:
     }
 
 
-def check_park_page(park: Node, account: Figures) -> None:
-    """The office sees the month's totals. A visitor sees no sole producer's output."""
+def check_park_page(park: Node, case: Case, account: Figures) -> None:
+    """The office sees the month's totals. A visitor sees the landlord's output, but no tenant's."""
     labels = {"used": "Consumption", "generated": "Solar generation", "imported": "Import from"}
     wanted = {it: f"{label}[a-z ]* {account[it][0]:,.0f} kWh" for it, label in labels.items()}
     owner.page_with(park, "/?lang=en", list(wanted.values()))
@@ -236,7 +236,10 @@ def check_park_page(park: Node, account: Figures) -> None:
 
     public = owner.text_of(park, "/?lang=en", is_visitor=True)
     assert re.search(wanted["used"], public), public
-    assert all(f"{account[it][0]:,.0f}" not in public for it in ("generated", "imported")), public
+    producers = {meter.owner for meter in case.meters if meter.kind == "generation"}
+    for figure in ("generated", "imported"):
+        is_shown = f"{account[figure][0]:,.0f}" in public
+        assert is_shown == (producers == {"park-operator"}), public
 
 
 def compare(park: Node, case: Case, is_closed: bool) -> Figures:
@@ -247,7 +250,7 @@ def compare(park: Node, case: Case, is_closed: bool) -> Figures:
     places = {"account": of_account(park), "year": of_year(park)} | of_reports(park, case)
     if is_closed:
         places |= of_regulator(park)
-        check_park_page(park, places["account"])
+        check_park_page(park, case, places["account"])
 
     for name, true in case.truth().items():
         shown = {place: it[name] for place, it in places.items() if name in it}
