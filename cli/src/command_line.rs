@@ -1,6 +1,6 @@
 //! The top-level commands, their help, and their dispatch to the command groups.
 
-pub(crate) mod catalog;
+mod catalog;
 pub(crate) mod dispatch;
 pub(crate) mod expansion;
 mod help;

@@ -1,11 +1,11 @@
-//! The usual commands by role and by topic, and `wattle commands`, which lists them.
+//! `wattle commands`: the usual commands by topic, and on request all the others.
 
 use std::io::{self, Write};
 
 use clap::Command;
 use tr::tr;
 use wattle_words::language::translated;
-use wattle_words::terminal::{paragraph, width};
+use wattle_words::terminal::paragraph;
 
 use super::help::{descendants, settings, successor, summary, tree};
 use crate::shared::terminal::failure::Failure;
@@ -13,49 +13,6 @@ use crate::shared::terminal::output::Output;
 
 /// The topic that lists global options instead of commands.
 const OPTIONS: &str = "options";
-
-/// What one kind of user types first, and the commands that `wattle --help` lists for them.
-pub(super) struct Role {
-    pub(super) title: fn() -> String,
-    first_step: fn() -> String,
-    pub(super) commands: &'static str,
-}
-
-pub(super) const ROLES: [Role; 3] = [
-    Role {
-        title: || tr!("Tenant:"),
-        first_step: || tr!("wattle login URL (ask your park's operator for the address)"),
-        commands: "login status usage bill pool contract buy sell trades",
-    },
-    Role {
-        title: || tr!("Regulator:"),
-        first_step: || "wattle verify DIR --policy FILE".to_owned(),
-        commands: "export verify",
-    },
-    Role {
-        title: || tr!("Operator:"),
-        first_step: || "wattle setup".to_owned(),
-        commands: "study setup node reading billing correct doctor",
-    },
-];
-
-/// What a bare `wattle` prints on a computer that knows no park.
-pub(crate) fn first_steps() -> String {
-    let roles = ROLES
-        .iter()
-        .map(|role| ((role.title)(), (role.first_step)()));
-    let others = [
-        (tr!("Local demo:"), "wattle-testnet demo".to_owned()),
-        (tr!("Help:"), "wattle --help".to_owned()),
-    ];
-
-    let mut text = tr!("Energy trading and billing for zero-carbon industrial parks") + "\n\n";
-    for (title, step) in roles.chain(others) {
-        let gap = " ".repeat(13_usize.saturating_sub(width(&title)));
-        text.extend([&title, &gap, &step, "\n"]);
-    }
-    text
-}
 
 /// The commands for one kind of work, in the order in which it needs them.
 pub(super) struct Topic {

@@ -4,6 +4,8 @@ use clap::Command;
 use tr::tr;
 use wattle_words::language::translated;
 
+use crate::shared::terminal::roles::ROLES;
+
 /// Each example appears in the help of the command that it runs, and of that command's parents.
 pub(crate) const EXAMPLES: &[&str] = &[
     "wattle login https://10.0.0.1:8080",
@@ -143,7 +145,7 @@ pub(super) fn summary(command: &Command) -> String {
 /// `wattle --help`, which fits a terminal of 80 by 24 characters.
 fn overview(root: &Command) -> String {
     let mut lines = vec![summary(root), tr!("Usage: wattle [OPTIONS] [COMMAND]")];
-    for role in &super::catalog::ROLES {
+    for role in &ROLES {
         lines.push((role.title)());
         for name in role.commands.split(' ') {
             let command = root

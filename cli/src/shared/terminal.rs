@@ -7,5 +7,6 @@ pub(crate) mod output;
 pub(crate) mod progress;
 pub(crate) mod qr;
 pub(crate) mod question;
+pub(crate) mod roles;
 pub(crate) mod stage;
 pub(crate) mod trade_table;

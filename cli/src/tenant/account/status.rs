@@ -29,6 +29,7 @@ use crate::shared::files::secret;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
+use crate::shared::terminal::roles::first_steps;
 
 /// The number of fills that the summary lists.
 const FILLS_MAX: usize = 4;
@@ -83,9 +84,7 @@ struct Month {
 pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     if let Err(failure) = settings.urls() {
         if !output.is_json() {
-            output.print(&(), |writer| {
-                writeln!(writer, "{}", crate::command_line::catalog::first_steps())
-            })?;
+            output.print(&(), |writer| writeln!(writer, "{}", first_steps()))?;
         }
         return Err(failure);
     }
