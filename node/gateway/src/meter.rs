@@ -321,7 +321,7 @@ impl Meter {
         if before.map_or(basis == Basis::PvInput, |before| {
             is_pv(before) != is_pv(basis)
         }) {
-            // A second change before the reset is reported returns to the basis that the ledger has.
+            // A second change before the reset is reported returns to the ledger's basis.
             kept.needs_reset =
                 !kept.needs_reset && (before.is_some() || kept.counter.has_started());
             kept.counter = Counter::default();

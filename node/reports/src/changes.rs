@@ -23,8 +23,8 @@ pub fn sheet_reason(month: LocalMonth) -> String {
     tr::tr!("the billing sheet for {}", month)
 }
 
-/// Whether a month's sheet gave a reason. A tenant's view does not show whether a price preceded its
-/// readings, so its reason decides.
+/// Whether a month's sheet gave a reason. A tenant's view does not show whether a price preceded
+/// its readings, so its reason decides.
 pub fn is_sheet_reason(reason: &str, month: LocalMonth) -> bool {
     let languages = [Language::English, Language::Chinese];
     languages

@@ -52,7 +52,7 @@ pub struct YearMonth {
     pub margin: Option<i128>,
     /// Whether that lacks the utility's payment for exports, and so is only a minimum.
     pub lacks_export_payment: bool,
-    /// What the landlord's plants earned in a closed month, if their energy and its prices are known.
+    /// What the landlord's plants earned in a closed month, if the energy and prices are known.
     pub roof: Option<i128>,
 }
 

@@ -237,7 +237,7 @@ impl<'a> Decider<'a, '_> {
         }
     }
 
-    /// The first interval of a meter's payer, if that is in the sheet's month and the month is open.
+    /// The first interval of a meter's payer, if that is in the sheet's month, which is open.
     fn correctable_since(&self, meter: MeterId) -> Option<DeliveryInterval> {
         let since = held_since(meter, self.period.last, self.directory.park);
         (self.is_month_open && self.period.first <= since).then_some(since)

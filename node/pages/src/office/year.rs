@@ -131,7 +131,7 @@ fn money(year: &Year, today: &Today) -> Markup {
         (figure(Icon::Grid, "grid", tr!("Utility bills"), |it| it.utility))
         (figure(Icon::Wallet, "park", margin, |it| it.margin))
         @if year.months.iter().any(|month| month.roof.is_some_and(|earned| earned != 0)) {
-            @let earned = year.money(|month| month.roof).map(|earned| shown::decimal(earned, NANO, 0));
+            @let earned = year.money(|month| month.roof).map(|sum| shown::decimal(sum, NANO, 0));
             @let note = tr!("Saved purchases from the utility, and exports");
             (ui::stat(Icon::Sun, "sun", &tr!("The roof earned"),
                 &earned.map_or_else(|| tr!("Unknown"), |amount| format!("≈ {amount}")), &tr!("CNY"), &note))

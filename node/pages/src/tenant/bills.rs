@@ -236,7 +236,9 @@ pub(super) fn remarks(bill: &Bill) -> Markup {
 pub(super) fn change(change: &BillChange, has_prices: bool) -> Markup {
     html! { div data-change {
         p { (change.headline()) }
-        dl.facts { @for (label, value) in change.parts(has_prices) { dt { (label) } dd { (value) } } }
+        dl.facts {
+            @for (label, value) in change.parts(has_prices) { dt { (label) } dd { (value) } }
+        }
     } }
 }
 
