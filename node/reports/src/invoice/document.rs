@@ -331,7 +331,6 @@ impl Bill {
     /// The remarks on methods, and the calculations that repeat its table.
     pub fn details(&self) -> Vec<String> {
         let mut all = [self.repeated_calculations(), self.timing_remarks()].concat();
-        all.extend(crate::trading::remark(&self.usage()).filter(|_| self.has_trades()));
         all.extend(self.footprint().and_then(|it| it.remark()));
         all.extend(self.draft.is_none().then(|| self.stage_text()));
         all
@@ -375,6 +374,7 @@ impl Bill {
             .iter()
             .find(|it| it.kind == LineKind::ValleyDeduction && it.amount != 0);
         all.extend(deduction.map(|it| tr!("{0}: {1}", line_name(it.kind), it.meaning())));
+        all.extend(crate::trading::remark(&self.usage()).filter(|_| self.has_trades()));
         all.push(legend());
         all.extend(self.draft.map(|_| self.stage_text()));
         all
