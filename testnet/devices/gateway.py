@@ -197,7 +197,8 @@ def main() -> None:
     row = "2,2036-07-01 00:00,5080.000,0.000,3000.000,0.000,2080.000,0.000,43.500"
     wait(lambda: row in wattle(f"meter billing {CONFIG}"))
 
-    set_time(4 * 3600)
+    # The clock stops between two boundaries, so that the gateway takes no further reading.
+    set_time(4 * 3600 + 400)
     statement = f"statement --from {FIRST} --to 2036-06-30T23:45 --format csv"
     wait(lambda: len(wattle(statement).splitlines()) == 25)
     lines = list(csv.DictReader(wattle(statement).splitlines()))
