@@ -31,6 +31,8 @@ function shift(file, milliseconds) {
 
 /** Suspends the computer for two days at a time, which its park takes as ordinary outages. */
 async function sleep(days) {
+  // A request that an open page has just signed would be two days old when it arrives.
+  await page.goto("about:blank");
   for (let slept = 2; slept <= days; slept += 2) {
     shift(clock.CLOCK_SLEPT, slept * DAY_MS);
     const due = (FIRST_DAY + slept * DAY_MS) / 900_000 - 4;
