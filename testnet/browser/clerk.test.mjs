@@ -102,8 +102,8 @@ test("one list finds any tenant, and the reminders have the overdue amounts", as
     ["#9", [9]],
     ["db-8", [8]],
   ]) {
-    await page.fill("[name=q]", text);
-    await submit(page, ".search button");
+    await page.fill("[type=search]", text);
+    await submit(page, "[role=search] button");
     assert.deepEqual(new Set(await listed()), new Set(expected), text);
   }
   await submit(page, "#tenants tbody a");

@@ -130,26 +130,51 @@ test("the utility bill is checked, and can be replaced", async () => {
   await enter({ ...paper.utility_bill, purchases: "9,000,000" });
   await page.check("[name=checked][required]");
   await submit(page, SAVE);
-  await visit("");
-  await page.goto(url + (await page.getAttribute("#utility-bill a", "href")));
-  await enter({ purchases, reason: "typo" });
-  await submit(page, SAVE);
+  await replacePurchases(purchases);
   assert.equal(draft().utility_bill.amount / 1e7, Math.round(100 * (purchases - exports)));
 });
 
 const REASON = "the cap refunds the excess <b>";
 
-/** The utility's discount makes the margin unusual, which the office must confirm. */
-async function explain(tab) {
-  await tab.fill("[data-reason='money.margin'] input", REASON);
-  for (const box of await tab.locator("#approval [type=checkbox]").all()) await box.check();
+async function replacePurchases(purchases) {
+  await visit("");
+  await page.goto(url + (await page.getAttribute("#utility-bill a", "href")));
+  await enter({ purchases, reason: "typo" });
+  await confirmAll(page, "[name=checked][required]");
+  await submit(page, SAVE);
 }
 
-test("only the reviewed draft is approved, and the approval can be withdrawn", async () => {
+async function confirmAll(tab, boxes = "#approval [type=checkbox]") {
+  for (const box of await tab.locator(boxes).all()) await box.check();
+}
+
+async function decide(isApproved, prepare = () => confirmAll(page)) {
+  await visit("/draft");
+  await page.waitForSelector("#approval");
+  await prepare();
+  if (isApproved) await check(page, "office-approval");
+  await submit(page, "#approval button");
+  assert.deepEqual([draft().approved, await count("[data-changed]")], [isApproved, 0]);
+}
+
+test("a failed check is approved with a reason, and the approval can be withdrawn", async () => {
+  // A discount of a fifth makes the margin unusual.
+  await replacePurchases(Math.round(0.8 * paper.utility_bill.purchases));
+  await decide(true, async () => {
+    await page.fill("[data-reason='money.margin'] input", REASON);
+    await confirmAll(page);
+  });
+  const margin = draft().reconciliation.checks.find((it) => it.code === "money.margin");
+  assert.deepEqual([margin.outcome, margin.reason], ["failed", REASON]);
+  await decide(false);
+  await replacePurchases(paper.utility_bill.purchases);
+});
+
+test("only the reviewed draft is approved", async () => {
   const stale = await page.context().newPage();
   await visit("/draft", stale);
   await stale.waitForSelector("#approval");
-  await explain(stale);
+  await confirmAll(stale);
   await visit("/meters/read?meter=11");
   await submit(page, "[data-history] a");
   await enter({ register: paper.read["总示数(kWh)"], reason: "misread" });
@@ -159,19 +184,9 @@ test("only the reviewed draft is approved, and the approval can be withdrawn", a
   assert.equal(draft().approved, false);
   await stale.close();
 
-  for (const approved of [true, false, true]) {
-    await visit("/draft");
-    await page.waitForSelector("#approval");
-    if (approved) await explain(page);
-    if (approved) await check(page, "office-approval");
-    await submit(page, "#approval button");
-    assert.deepEqual([draft().approved, await count("[data-changed]")], [approved, 0]);
-  }
+  await decide(true);
   const failed = draft().reconciliation.checks.filter((it) => it.outcome === "failed");
-  assert.deepEqual(
-    failed.map((it) => [it.code, it.reason]),
-    [["money.margin", REASON]],
-  );
+  assert.deepEqual(failed, []);
   await check(page, "office-draft");
 });
 
@@ -179,6 +194,7 @@ test("the bills equal the independent calculation, and the files equal the CLI's
   park.stdin.write("\n");
   await printed(/^CLOSED/);
   await visit("");
+  await page.click("#bills summary");
   await submit(page, "#bills a");
   await check(page, "office-bills");
   const totals = `${file("2026-12/summary.csv")}`
