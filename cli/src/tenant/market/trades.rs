@@ -4,7 +4,7 @@ use tr::tr;
 use wattle_client::api::{Standing, Trade};
 use wattle_formats::bill::{LineKind, Section};
 use wattle_formats::books::narrow;
-use wattle_market::interval::LocalQuarter;
+use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::order::Side;
 use wattle_market::units::Price;
 use wattle_ordered::Map;
@@ -22,6 +22,9 @@ use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::trade_table::{side_text, table};
 
+/// An allowance for the intervals between the next gate and the last settlement.
+const SETTLEMENT_LAG: u64 = 2 * DeliveryInterval::PER_HOUR;
+
 pub(crate) fn run(
     args: &RangeArgs,
     settings: &Settings,
@@ -32,6 +35,10 @@ pub(crate) fn run(
     let mut period = park.period(&args.period)?;
     // Deliveries are summed by day, so the text does not start in the middle of one unless asked.
     if !output.is_json() && args.period.from.is_none() {
+        // Settlement lags behind the gate, and yesterday must not drop out before today is over.
+        if args.period.month.is_none() {
+            period.0 = period.0.minus(SETTLEMENT_LAG);
+        }
         let quarter = LocalQuarter::of(period.0, park.offset()).quarter_of_day;
         period.0 = period.0.minus(quarter.into());
     }
