@@ -185,24 +185,34 @@ pub(crate) fn total(all: &[Series]) -> Option<Flag> {
 
 /// A load that reads exactly 0 for an hour or more, though not always. Many feeds write 0 for a
 /// missing value. An import of 0 is normal while the same point has a supply of its own.
-pub(crate) fn zeros(place: usize, all: &[Series], clock: &Clock) -> Option<Flag> {
+/// `registered` has the kind of each series' meter, as far as that is known.
+pub(crate) fn zeros(
+    place: usize,
+    all: &[Series],
+    registered: &[Option<MeterKind>],
+    clock: &Clock,
+) -> Option<Flag> {
+    let kind_of = |place: usize| all[place].kind.or(*registered.get(place).unwrap_or(&None));
     let series = &all[place];
-    let is_load = matches!(
-        series.kind,
-        Some(MeterKind::Load | MeterKind::Import) | None
-    );
+    let kind = kind_of(place);
+    let is_unnamed_plant = series.kind.is_none() && kind == Some(MeterKind::Generation);
+    let is_load = matches!(kind, Some(MeterKind::Load | MeterKind::Import) | None);
     let Values::Energy(readings) = &series.values else {
         return None;
     };
-    if !is_load || readings.greatest()?.0 == 0 {
+    if !(is_load || is_unnamed_plant) || readings.greatest()?.0 == 0 {
         return None;
     }
-    let supplies = all.iter().filter_map(|it| match (it.kind?, &it.values) {
-        (
-            MeterKind::Generation | MeterKind::Discharge | MeterKind::Export,
-            Values::Energy(supply),
-        ) if series.kind == Some(MeterKind::Import) && it.point() == series.point() => Some(supply),
-        _ => None,
+    // Columns that do not name their kinds do not name a common point either.
+    let is_own = |other: &Series| series.kind.is_none() || other.point() == series.point();
+    let supplies = all.iter().enumerate().filter_map(|(place, other)| {
+        match (kind_of(place)?, &other.values) {
+            (
+                MeterKind::Generation | MeterKind::Discharge | MeterKind::Export,
+                Values::Energy(supply),
+            ) if kind == Some(MeterKind::Import) && is_own(other) => Some(supply),
+            _ => None,
+        }
     });
     let supplies = Vec::from_iter(supplies);
     let is_supplied = |at| {
@@ -213,10 +223,11 @@ pub(crate) fn zeros(place: usize, all: &[Series], clock: &Clock) -> Option<Flag>
     // A file does not always say that its meter is a plant's.
     let hours = hourly_sums(readings);
     let days = (readings.last()?.0 - readings.first()?.0) / DeliveryInterval::PER_DAY;
-    let is_plant = series.kind.is_none()
-        && days >= PLANT_DAYS_MIN
-        && hours.iter().filter(|it| **it == 0).count() >= NIGHT_HOURS_MIN
-        && has_one_day(&hours);
+    let is_plant = is_unnamed_plant
+        || series.kind.is_none()
+            && days >= PLANT_DAYS_MIN
+            && hours.iter().filter(|it| **it == 0).count() >= NIGHT_HOURS_MIN
+            && has_one_day(&hours);
     let most = *hours.iter().max()?;
     let is_dark = |at| is_plant && hours[hour_of(at)] * 2 < most;
 

@@ -75,6 +75,7 @@ mod workbook;
 
 use std::ops::Range;
 
+use wattle_formats::registration::MeterKind;
 use wattle_market::interval::DeliveryInterval;
 
 pub use answer::Answer;
@@ -143,6 +144,19 @@ impl MeterFile {
                 .offering(flag.answers.clone())
         };
         open.map(error).collect()
+    }
+
+    /// Judges the flagged zeros again, given what the meter of each series measures. A plant's
+    /// night and the main meter's hours of export are no missing data.
+    pub fn excuse_zeros(&mut self, registered: &[Option<MeterKind>]) {
+        let judged = |flag: Flag| match flag.series {
+            Some(place) if flag.kind == FlagKind::Zeros && place < self.series.len() => {
+                findings::zeros(place, &self.series, registered, &self.clock)
+            }
+            _ => Some(flag),
+        };
+        let flags = std::mem::take(&mut self.flags).into_iter();
+        self.flags = flags.filter_map(judged).collect();
     }
 
     /// The gaps and flags, as sentences.

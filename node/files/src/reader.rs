@@ -261,7 +261,7 @@ fn finish(
     }
     for place in 0..file.series.len() {
         file.flags
-            .extend(findings::zeros(place, &file.series, &clock));
+            .extend(findings::zeros(place, &file.series, &[], &clock));
         file.flags
             .extend(findings::generation(place, &file.series, &clock));
     }

@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use wattle_files::{FlagKind, MeterFile};
+use wattle_formats::registration::MeterKind;
 
 use crate::tables::{read_as, reading_lines, refused};
 
@@ -207,6 +208,27 @@ fn an_empty_column_is_flagged() {
     let file = read_as(text, &["start"]).unwrap();
     assert_eq!(kinds(&file), [FlagKind::Empty]);
     assert!(file.flags[0].to_string().contains("\"pv (Wh)\""));
+}
+
+#[test]
+fn zeros_that_a_registered_meter_explains_raise_no_warning() {
+    let day = |quarter: u32| (32..64).contains(&(quarter % 96));
+    let bought = |quarter: u32| if day(quarter) { 0 } else { load(quarter) };
+    let sold = |quarter: u32| if day(quarter) { load(quarter) } else { 0 };
+    let text = two_days(&[("a (Wh)", &bought), ("b (Wh)", &sold), ("c (Wh)", &bought)]);
+    let flagged = |kinds: [MeterKind; 3]| {
+        let mut file = read_as(&text, &[]).unwrap();
+        file.excuse_zeros(&kinds.map(Some));
+        let zeros = file
+            .flags
+            .iter()
+            .filter(|flag| flag.kind == FlagKind::Zeros);
+        Vec::from_iter(zeros.filter_map(|flag| flag.series))
+    };
+
+    use MeterKind::{Export, Import, Load};
+    assert_eq!(flagged([Import, Export, Load]), [2]);
+    assert_eq!(flagged([Import, Load, Load]), [0, 1, 2]);
 }
 
 #[test]

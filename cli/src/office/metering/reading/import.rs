@@ -189,11 +189,12 @@ fn record(
     profile: &Profile,
     park: &Park<'_>,
 ) -> Result<Report, Failure> {
+    let mut mapping = mapping(args, profile);
+    let registry = park.registry()?;
+    file.excuse_zeros(&meters::registered_kinds(&file, &mapping, &registry));
     let flags = file.warnings();
     meter_file::show(&flags);
-    let mut mapping = mapping(args, profile);
     meter_file::show(&drop_idle_exports(&mut file.series, &mapping));
-    let registry = park.registry()?;
     meter_file::show(&meters::keep_generation(&mut file, &mapping, &registry));
     let inverters = sum_inverters(&mut file.series, &mapping, &registry);
     for (series, meter) in &inverters {

@@ -4,7 +4,7 @@ use tr::tr;
 use wattle_client::api::Registry;
 use wattle_files::{MeterFile, Series};
 use wattle_formats::registration::{MeterId, MeterKind};
-use wattle_office::readings::meters::{Claims, Mapping, find};
+use wattle_office::readings::meters::{Claims, Mapping, find, kinds};
 
 use crate::shared::terminal::failure::Failure;
 
@@ -37,6 +37,17 @@ pub(super) fn keep_generation(
             )
         })
         .collect()
+}
+
+/// What the meter of each series measures, if it has one.
+pub(super) fn registered_kinds(
+    file: &MeterFile,
+    mapping: &Mapping,
+    registry: &Registry,
+) -> Vec<Option<MeterKind>> {
+    let kinds = kinds(registry);
+    let meters = find(&file.series, mapping, registry).into_iter();
+    meters.map(|meter| kinds.get(&meter?).copied()).collect()
 }
 
 /// The meter of each series, in the order of the file.
