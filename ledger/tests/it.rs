@@ -49,7 +49,6 @@ mod it {
     mod recovery;
     mod registers;
     mod rejections;
-    mod released;
     mod replay;
     mod retention;
     pub(crate) mod runs;

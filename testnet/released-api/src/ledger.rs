@@ -202,11 +202,15 @@ use wattle_ledger::snapshot::{
 };
 use wattle_ledger::spot::{SPOT_PRICES_MAX as _, SPOT_TARIFFS_MAX as _, SpotTerms as _};
 use wattle_ledger::state::accounts::{Account as _, Accounts as _};
+use wattle_ledger::state::affiliates::Affiliates as _;
 use wattle_ledger::state::billing::{
     Billing as _, Carried as _, Draft as _, Gap as _, MeterTotal as _, MonthDraft as _,
     MonthStatus as _, PointEnergy as _, PricedEnergy as _, Rehearsal as _, is_night as _,
 };
+use wattle_ledger::state::boundary::BoundaryMeters as _;
+use wattle_ledger::state::bounds::{FloorAndCap as _, PriceBounds as _};
 use wattle_ledger::state::browsers::Browsers as _;
+use wattle_ledger::state::by_interval::ByInterval as _;
 use wattle_ledger::state::certificates::life::{
     CertificateCourse as _, CertificateProgress as _, Holdings as _, Life as _,
     LifecycleTotals as _,
@@ -221,8 +225,15 @@ use wattle_ledger::state::convictions::{
     ConvictedNode as _, Convictions as _, FrozenByEvidence as _, NewConvictions as _, News as _,
     RecordedEvidence as _,
 };
+use wattle_ledger::state::delegation::{DayUse as _, Delegation as _, Delegations as _};
 use wattle_ledger::state::fairness::{Fairness as _, lot as _};
 use wattle_ledger::state::foreign::{Contradiction as _, ForeignCheckpoint as _, ForeignLogs as _};
+use wattle_ledger::state::groups::{
+    GroupedKey as _, Groups as _, OUTCOMES_TOGETHER as _, OwnerRows as _, RowCursor as _,
+    Walk as _, day_of as _,
+};
+use wattle_ledger::state::halt::Halts as _;
+use wattle_ledger::state::index::{DayTurnover as _, PriceIndex as _, Turnover as _};
 use wattle_ledger::state::joint::{
     BEFORE_DAY_MS as _, DayAheadProgress as _, Joint as _, JointCourse as _, OpenBundle as _,
     joint_auction_due as _,
@@ -233,6 +244,8 @@ use wattle_ledger::state::ledger::{
     OwnError as _, OwnHead as _, SEQUENCES_AHEAD_MAX as _, SignatureCheck as _, Slot as _,
     begins_batch as _,
 };
+use wattle_ledger::state::members::{Members as _, RegisteredNode as _};
+use wattle_ledger::state::modes::Modes as _;
 use wattle_ledger::state::months::capacity::Capacity as _;
 use wattle_ledger::state::months::grid::{
     GridCosts as _, GridUse as _, Resale as _, ResalePart as _,
@@ -256,7 +269,9 @@ use wattle_ledger::state::readings::silent::{OverdueMeter as _, Silent as _};
 use wattle_ledger::state::readings::{
     ConflictingReadings as _, Energies as _, Frozen as _, Metered as _, Readings as _, Span as _,
 };
-use wattle_ledger::state::registers::{RATIO_MAX as _, Ratio as _};
+use wattle_ledger::state::registers::{
+    Break as _, Breaks as _, MeterBreaks as _, RATIO_MAX as _, Ratio as _, Read as _,
+};
 use wattle_ledger::state::registry::boundary::BoundaryMeters as _;
 use wattle_ledger::state::registry::leases::Leases as _;
 use wattle_ledger::state::registry::members::{Members as _, RegisteredNode as _};
@@ -278,10 +293,12 @@ use wattle_ledger::state::rules::Rules as _;
 use wattle_ledger::state::runs::{
     Course as _, FinalSettlementProgress as _, Runs as _, SettledInput as _, Standing as _,
 };
+use wattle_ledger::state::schedule::Schedules as _;
 use wattle_ledger::state::settlement::Pins as _;
 use wattle_ledger::state::snapshot::{
     Restoring as _, SNAPSHOT_DOMAIN as _, Snapshot as _, SnapshotError as _, SnapshotHead as _,
 };
+use wattle_ledger::state::table::Table as _;
 use wattle_ledger::state::table_number::{
     ACCOUNTS as _, ADVANCES as _, AFFILIATES as _, APPROVAL_DEADLINES as _, ARRIVALS as _,
     AWAITING_TRUE_UP as _, BILL_LINES as _, BILLED_ENERGIES as _, BILLING as _, BILLING_READS as _,
@@ -313,6 +330,7 @@ use wattle_ledger::state::table_number::{
     TERMS as _, TRACE_TERMS as _, UNCLAIMED_USE as _, UNCONFIRMED_DEPOSITS as _,
     UNCONFIRMED_NOTES as _, UNMOVED_CERTIFICATES as _, UNSEPARATED_POINTS as _, USAGE_RATES as _,
 };
+use wattle_ledger::state::tenancy::Tenancy as _;
 use wattle_ledger::state::trading::Trading as _;
 use wattle_ledger::state::trading::affiliates::Affiliates as _;
 use wattle_ledger::state::trading::bounds::{FloorAndCap as _, PriceBounds as _};
@@ -325,6 +343,7 @@ use wattle_ledger::state::trading::price_index::{
     DayTurnover as _, PriceIndex as _, Turnover as _,
 };
 use wattle_ledger::state::trading::schedule::Schedules as _;
+use wattle_ledger::state::trie::Trie as _;
 use wattle_ledger::state::{
     State as _, affiliates as _, boundary as _, bounds as _, by_interval as _, delegation as _,
     groups as _, halt as _, index as _, members as _, modes as _, schedule as _, table as _,
@@ -348,7 +367,9 @@ use wattle_ledger::verify::cut::{
 use wattle_ledger::verify::deliveries::{Deliveries as _, Invoiced as _};
 use wattle_ledger::verify::directory::Directory as _;
 use wattle_ledger::verify::entries::{
-    Entries as _, EntriesError as _, IndexedEntry as _, genesis as _,
+    AdjustedInterval as _, AdjustedPoint as _, Entries as _, EntriesError as _, IndexedEntry as _,
+    IntervalLeaves as _, SettledInterval as _, SettledIntervals as _, SettledPoint as _,
+    genesis as _, settled_interval as _,
 };
 use wattle_ledger::verify::explain::{
     Adjustment as _, Amount as _, Auction as _, Basis as _, Before as _, Continuous as _,
