@@ -5,106 +5,9 @@ use wattle_market::auction::{self, Clearing, Quote};
 use wattle_market::units::{Price, WattHours};
 use wattle_testkit::properties;
 use wattle_testkit::property::occurs;
+use wattle_testkit::reference;
 
 type Fills = Vec<(u32, WattHours)>;
-
-/// Pro rata allocation by largest remainder, with leftover units assigned one at a time.
-fn reference_share(total: i64, quantities: &[(u32, i64)]) -> Fills {
-    let sum: i64 = quantities.iter().map(|(_, quantity)| quantity).sum();
-    let mut parts: Vec<(u32, i64, i64)> = quantities
-        .iter()
-        .map(|(key, quantity)| (*key, total * quantity / sum, total * quantity % sum))
-        .collect();
-    let mut left_over = total - parts.iter().map(|part| part.1).sum::<i64>();
-    while left_over > 0 {
-        let largest = parts.iter().map(|part| part.2).max().unwrap();
-        let winner = parts
-            .iter_mut()
-            .filter(|part| part.2 == largest)
-            .min_by_key(|part| part.0);
-        let winner = winner.unwrap();
-        winner.1 += 1;
-        winner.2 = -1;
-        left_over -= 1;
-    }
-    parts
-        .into_iter()
-        .map(|(key, part, _)| (key, WattHours(part)))
-        .collect()
-}
-
-/// Fills one side: finds the level at which the volume runs out by looking at every price.
-fn reference_fill(volume: i64, quotes: &[Quote<u32>], prices: impl Iterator<Item = i64>) -> Fills {
-    let mut left = volume;
-    let mut fills = Vec::new();
-    for price in prices {
-        let level: Vec<(u32, i64)> = quotes
-            .iter()
-            .filter(|quote| quote.limit.0 == price && quote.quantity.0 > 0)
-            .map(|quote| (quote.key, quote.quantity.0))
-            .collect();
-        let wanted: i64 = level.iter().map(|(_, quantity)| quantity).sum();
-        if wanted == 0 {
-            continue;
-        }
-        let given = wanted.min(left);
-        fills.extend(reference_share(given, &level));
-        left -= given;
-    }
-    assert_eq!(left, 0);
-    fills.retain(|(_, quantity)| quantity.0 > 0);
-    fills.sort();
-    fills
-}
-
-/// A literal implementation of the auction rule that tries all prices from −5 to 30.
-fn reference_clear(asks: &[Quote<u32>], bids: &[Quote<u32>]) -> Clearing<u32> {
-    let prices = -5..=30i64;
-    let supply = |price: i64| -> i64 {
-        asks.iter()
-            .filter(|ask| ask.limit.0 <= price)
-            .map(|ask| ask.quantity.0)
-            .sum()
-    };
-    let demand = |price: i64| -> i64 {
-        bids.iter()
-            .filter(|bid| bid.limit.0 >= price)
-            .map(|bid| bid.quantity.0)
-            .sum()
-    };
-    let volume = prices
-        .clone()
-        .map(|price| supply(price).min(demand(price)))
-        .max()
-        .unwrap();
-    if volume == 0 {
-        return Clearing {
-            price: None,
-            volume: WattHours(0),
-            asks: vec![],
-            bids: vec![],
-        };
-    }
-    let ask_fills = reference_fill(volume, asks, prices.clone());
-    let bid_fills = reference_fill(volume, bids, prices.rev());
-    let limits = |quotes: &[Quote<u32>], fills: &Fills| -> Vec<i64> {
-        let is_filled = |key| fills.iter().any(|(filled, _)| *filled == key);
-        quotes
-            .iter()
-            .filter(|quote| is_filled(quote.key))
-            .map(|quote| quote.limit.0)
-            .collect()
-    };
-    let highest_ask = limits(asks, &ask_fills).into_iter().max().unwrap();
-    let lowest_bid = limits(bids, &bid_fills).into_iter().min().unwrap();
-    let price = highest_ask + (lowest_bid - highest_ask).div_euclid(2);
-    Clearing {
-        price: Some(Price(price)),
-        volume: WattHours(volume),
-        asks: ask_fills,
-        bids: bid_fills,
-    }
-}
 
 fn side() -> impl Strategy<Value = Vec<Quote<u32>>> {
     let quote = (0i64..40, -5i64..=30);
@@ -145,7 +48,7 @@ properties! {
 
     #[test]
     fn clearing_matches_the_brute_force_reference(asks in side(), bids in side()) {
-        prop_assert_eq!(clear(&asks, &bids), reference_clear(&asks, &bids));
+        prop_assert_eq!(clear(&asks, &bids), reference::auction::clear(&asks, &bids));
     }
 
     #[test]

@@ -1,12 +1,10 @@
 //! Tests the continuous order book against a reference implementation, invariants and examples.
 
 mod keeper;
-mod reference;
 
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
-use reference::Reference;
 use wattle_market::book::{
     Book, Event, Lifetime, NewOrder, ORDERS_MAX, OpenOrder, Refusal, SelfTrade,
 };
@@ -15,6 +13,7 @@ use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
 use wattle_testkit::properties;
 use wattle_testkit::property::occurs;
+use wattle_testkit::reference::book::Reference;
 
 /// An operation on a book.
 #[derive(Clone, Copy, Debug)]
@@ -48,10 +47,10 @@ fn perform_by_reference(book: &mut Reference, action: Action) -> Vec<Event> {
         Action::Cancel(id) => book.cancel(id, &mut events),
         Action::CancelAll(account) => book.cancel_all(account, &mut events),
         Action::Change(id, price, quantity) => {
-            book.change((id, price, quantity), true, &mut events);
+            book.change(id, price, quantity, true, &mut events);
         }
         Action::Replace(id, price, quantity) => {
-            book.change((id, price, quantity), false, &mut events);
+            book.change(id, price, quantity, false, &mut events);
         }
     }
     events
@@ -159,14 +158,14 @@ fn check_against_reference(self_trade: SelfTrade, orders_max: u32, actions: &[Ac
         );
     }
     for side in [Side::Buy, Side::Sell] {
-        let expected = reference.orders(side);
+        let expected = Vec::from_iter(reference.orders(side));
         assert_eq!(orders(&book, side), expected);
         assert_eq!(book.best(side), expected.first().map(|order| order.price));
         for order in expected {
             assert_eq!(book.order(order.id), Some(order));
         }
     }
-    let count = reference.orders(Side::Buy).len() + reference.orders(Side::Sell).len();
+    let count = reference.orders(Side::Buy).count() + reference.orders(Side::Sell).count();
     assert_eq!((book.len(), book.is_empty()), (count, count == 0));
 }
 

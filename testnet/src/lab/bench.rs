@@ -13,7 +13,6 @@ pub mod gateway;
 pub mod joint;
 pub mod measured;
 pub mod mix;
-mod naive;
 pub mod reading;
 pub mod replay;
 pub mod root;

@@ -5,9 +5,9 @@
 //! The real ledger runs it through the month's final settlement. All invariants are then checked,
 //! and a failure reports its seed.
 
+mod auctions;
 mod day;
 mod outcome;
-mod reference;
 
 use std::fmt;
 
@@ -70,7 +70,7 @@ impl CampaignTotals {
         let broken = |what: String| InvariantViolation { seed, what };
         let mut rng = SplitMix64::from_seed(seed);
         for _ in 0..AUCTIONS_A_DAY {
-            reference::compare(&mut rng).map_err(broken)?;
+            auctions::compare(&mut rng).map_err(broken)?;
             self.auctions += 1;
         }
         let day = day::Day::random(&mut rng);

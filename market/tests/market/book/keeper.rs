@@ -55,7 +55,7 @@ properties! {
             }
         }
         for side in [Side::Buy, Side::Sell] {
-            prop_assert_eq!(orders(&book, side), reference.orders(side));
+            prop_assert_eq!(orders(&book, side), Vec::from_iter(reference.orders(side)));
         }
     }
 }

@@ -3,11 +3,13 @@
 use std::time::Instant;
 
 use serde::Serialize;
-use wattle_market::book::{Book, Event, Lifetime, NewOrder, Refusal, SelfTrade};
+use wattle_market::book::{
+    Book, Event, Lifetime, NewOrder, ORDERS_MAX, OpenOrder, Refusal, SelfTrade,
+};
 use wattle_market::units::{Price, WattHours};
+use wattle_testkit::reference::book::Reference;
 
 use super::floor::Floor;
-use super::naive::Naive;
 use super::workload::{Kind, Operation, Workload};
 pub use crate::lab::bench::traded::Traded;
 use crate::lab::measure::{median, quantiles, rounded, timed};
@@ -52,38 +54,59 @@ pub struct Refusals {
 }
 
 /// The market's engine, as comparisons need it: without accounts.
-fn book() -> Book {
+pub(super) fn book() -> Book {
     Book::new(SelfTrade::Allowed)
 }
 
 /// Performs one operation.
 #[inline]
-fn perform(book: &mut Book, operation: &Operation, sink: &mut impl FnMut(Event)) {
-    let id = operation.id;
-    let price = Price(i64::from(operation.price));
-    let quantity = WattHours(i64::from(operation.quantity));
-    let lifetime = match operation.kind {
-        Kind::Add => Lifetime::Resting,
-        Kind::AddImmediateOrCancel => Lifetime::ImmediateOrCancel,
-        Kind::Cancel => return book.cancel(id, sink),
+pub(super) fn perform(book: &mut Book, operation: &Operation, sink: &mut impl FnMut(Event)) {
+    let order = new_order(operation);
+    match operation.kind {
+        Kind::Add | Kind::AddImmediateOrCancel => book.submit(&order, sink),
+        Kind::Cancel => book.cancel(order.id, sink),
         Kind::Move => {
-            let quantity = match quantity {
-                WattHours::ZERO => book.order(id).map_or(quantity, |order| order.quantity),
-                quantity => quantity,
-            };
-            return book.replace(id, price, quantity, sink);
+            let quantity = moved_quantity(&order, || book.order(order.id));
+            book.replace(order.id, order.price, quantity, sink);
         }
-    };
-    let order = NewOrder {
-        id,
+    }
+}
+
+fn perform_naively(book: &mut Reference, operation: &Operation, events: &mut Vec<Event>) {
+    let order = new_order(operation);
+    match operation.kind {
+        Kind::Add | Kind::AddImmediateOrCancel => book.submit(&order, events),
+        Kind::Cancel => book.cancel(order.id, events),
+        Kind::Move => {
+            let quantity = moved_quantity(&order, || book.order(order.id));
+            book.change(order.id, order.price, quantity, false, events);
+        }
+    }
+}
+
+#[inline]
+fn new_order(operation: &Operation) -> NewOrder {
+    NewOrder {
+        id: operation.id,
         account: u32::from(operation.user),
         side: operation.side,
-        price,
-        quantity,
-        lifetime,
+        price: Price(i64::from(operation.price)),
+        quantity: WattHours(i64::from(operation.quantity)),
+        lifetime: match operation.kind {
+            Kind::AddImmediateOrCancel => Lifetime::ImmediateOrCancel,
+            _ => Lifetime::Resting,
+        },
         minimum: WattHours::ZERO,
-    };
-    book.submit(&order, sink);
+    }
+}
+
+/// A move without a quantity keeps the open one.
+#[inline]
+fn moved_quantity(moved: &NewOrder, open: impl FnOnce() -> Option<OpenOrder>) -> WattHours {
+    match moved.quantity {
+        WattHours::ZERO => open().map_or(WattHours::ZERO, |order| order.quantity),
+        quantity => quantity,
+    }
 }
 
 /// Consumes the engine's events through a buffer.
@@ -97,6 +120,11 @@ impl Reader {
     #[inline]
     fn perform(&mut self, book: &mut Book, operation: &Operation) {
         perform(book, operation, &mut |event| self.events.push(event));
+        self.count_fills();
+    }
+
+    #[inline]
+    fn count_fills(&mut self) {
         for event in &self.events {
             if let Event::Filled { quantity, .. } = event {
                 self.traded.add(quantity.0 as u64);
@@ -124,16 +152,13 @@ pub fn pass(engine: Engine, workload: &Workload) -> Result<(Traded, f64), super:
             (floor.traded, ns)
         }
         Engine::Naive => {
-            let mut naive = Naive::default();
-            let mut fills = Vec::new();
-            let mut traded = Traded::default();
+            let mut book = Reference::new(SelfTrade::Allowed, ORDERS_MAX as usize);
+            let mut reader = Reader::default();
             let ns = drive(workload, |operation| {
-                naive.perform(operation, &mut fills);
-                for (_, _, quantity) in fills.drain(..) {
-                    traded.add(u64::from(quantity));
-                }
+                perform_naively(&mut book, operation, &mut reader.events);
+                reader.count_fills();
             });
-            (traded, ns)
+            (reader.traded, ns)
         }
     })
 }

@@ -2,13 +2,14 @@
 //!
 //! Each follows a published or plausible message mix. `docs/internals/workloads.md` lists their
 //! shares of message types and of trades, and their resting orders. The generator applies its
-//! operations to the naive book, so that it cancels and moves only open orders.
+//! operations to a book, so that it cancels and moves only open orders.
 
 use std::fmt;
 
+use wattle_market::book::Book;
 use wattle_market::order::Side;
 
-use super::naive::Naive;
+use super::engine;
 use super::workload::{Kind, Operation, Workload};
 use crate::lab::random::Random;
 
@@ -102,7 +103,7 @@ const ITCH: Exchange = Exchange {
 
 struct Generator {
     random: Random,
-    book: Naive,
+    book: Book,
     operations: Vec<Operation>,
     /// Orders that were open when they were last looked at, oldest first.
     open: Vec<(u32, Side)>,
@@ -114,7 +115,7 @@ impl Generator {
     fn new(mix: Mix, seed: u64) -> Generator {
         Generator {
             random: Random::new(seed ^ (mix as u64) << 56),
-            book: Naive::default(),
+            book: engine::book(),
             operations: Vec::new(),
             open: Vec::new(),
             next_id: 1,
@@ -123,7 +124,7 @@ impl Generator {
     }
 
     fn push(&mut self, operation: Operation) {
-        self.book.perform(&operation, &mut Vec::new());
+        engine::perform(&mut self.book, &operation, &mut |_| {});
         self.operations.push(operation);
     }
 
@@ -138,7 +139,7 @@ impl Generator {
             price,
             quantity,
         });
-        if kind == Kind::Add && self.book.is_open(id) {
+        if kind == Kind::Add && self.book.order(id).is_some() {
             self.open.push((id, side));
         }
     }
@@ -169,7 +170,7 @@ impl Generator {
     fn open_at(&mut self, mut at: usize) -> Option<usize> {
         while !self.open.is_empty() {
             at = at.min(self.open.len() - 1);
-            if self.book.is_open(self.open[at].0) {
+            if self.book.order(self.open[at].0).is_some() {
                 return Some(at);
             }
             self.open.swap_remove(at);
@@ -201,7 +202,7 @@ impl Generator {
             }
         }
         for order in std::mem::take(&mut self.open) {
-            if self.book.is_open(order.0) {
+            if self.book.order(order.0).is_some() {
                 self.cancel(order);
             }
         }
@@ -242,7 +243,7 @@ impl Generator {
     /// A price that meets the best of the other side, or goes a little beyond.
     fn marketable_price(&mut self, side: Side) -> Option<u32> {
         let beyond = self.random.below(4);
-        let best = self.book.best(side.opposite())?;
+        let best = u32::try_from(self.book.best(side.opposite())?.0).ok()?;
         Some(match side {
             Side::Buy => best + beyond,
             Side::Sell => best - beyond,

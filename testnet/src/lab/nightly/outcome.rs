@@ -16,10 +16,10 @@ use wattle_market::point::PointId;
 use wattle_market::settlement::{Account, PointSettlement, PostingKind};
 use wattle_market::units::{Price, WattHours};
 use wattle_state::journal::AccountId;
+use wattle_testkit::reference::auction;
 use wattle_verify::claim::Status;
 use wattle_verify::verify;
 
-use super::reference::slow;
 use crate::harness::solo::{LoggedFact, SoloPark};
 use crate::lab::doctor::{Files, SplitMix64};
 
@@ -259,9 +259,9 @@ impl DayOutcome {
         self.money()?;
         self.certificates()?;
         for gate in &self.gates {
-            let mut reference = slow(&gate.asks, &gate.bids);
+            let mut reference = auction::clear(&gate.asks, &gate.bids);
             if gate.is_clamped {
-                reference.clamp(&gate.asks, &gate.bids);
+                auction::clamp(&mut reference, &gate.asks, &gate.bids);
             }
             if (reference.price, reference.volume) != (gate.price, gate.volume) {
                 return Err(format!(

@@ -1,5 +1,5 @@
-//! A naive order book: a sorted map of queues on each side, searched linearly. It is slow, but easy
-//! to verify by reading.
+//! A naive order book, with a sorted map of queues on each side. It is easy to verify by reading,
+//! and is the baseline for the engine's speed.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -8,38 +8,44 @@ use wattle_market::limits::{ENERGY_MAX_WH, PRICE_MAX};
 use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
 
-pub(crate) struct Reference {
-    pub(crate) self_trade: SelfTrade,
-    pub(crate) orders_max: usize,
-    pub(crate) bids: BTreeMap<Price, VecDeque<OpenOrder>>,
-    pub(crate) offers: BTreeMap<Price, VecDeque<OpenOrder>>,
+/// A book that answers as [`wattle_market::book::Book`] must.
+#[derive(Debug)]
+pub struct Reference {
+    self_trade: SelfTrade,
+    orders_max: usize,
+    bids: BTreeMap<Price, VecDeque<OpenOrder>>,
+    offers: BTreeMap<Price, VecDeque<OpenOrder>>,
+    /// The queue of each open order.
+    places: BTreeMap<u32, (Side, Price)>,
 }
 
 impl Reference {
-    pub(crate) fn new(self_trade: SelfTrade, orders_max: usize) -> Reference {
+    /// An empty book.
+    pub fn new(self_trade: SelfTrade, orders_max: usize) -> Reference {
         Reference {
             self_trade,
             orders_max,
             bids: BTreeMap::new(),
             offers: BTreeMap::new(),
+            places: BTreeMap::new(),
         }
     }
 
     /// A side's orders in priority order.
-    pub(crate) fn orders(&self, side: Side) -> Vec<OpenOrder> {
+    pub fn orders(&self, side: Side) -> Box<dyn Iterator<Item = OpenOrder> + '_> {
         match side {
-            Side::Buy => self.bids.values().rev().flatten().copied().collect(),
-            Side::Sell => self.offers.values().flatten().copied().collect(),
+            Side::Buy => Box::new(self.bids.values().rev().flatten().copied()),
+            Side::Sell => Box::new(self.offers.values().flatten().copied()),
         }
     }
 
-    fn find(&self, id: u32) -> Option<OpenOrder> {
-        let all = [self.orders(Side::Buy), self.orders(Side::Sell)].concat();
-        all.into_iter().find(|order| order.id == id)
-    }
-
-    fn len(&self) -> usize {
-        self.orders(Side::Buy).len() + self.orders(Side::Sell).len()
+    /// An open order.
+    pub fn order(&self, id: u32) -> Option<OpenOrder> {
+        let queue = match self.places.get(&id)? {
+            (Side::Buy, price) => &self.bids[price],
+            (Side::Sell, price) => &self.offers[price],
+        };
+        queue.iter().find(|order| order.id == id).copied()
     }
 
     /// The resting orders that `order` would match, each with the quantity filled.
@@ -51,11 +57,12 @@ impl Reference {
                 Side::Buy => maker.price <= order.price,
                 Side::Sell => maker.price >= order.price,
             };
-            let quantity = left.min(maker.quantity.0);
-            if is_within && quantity > 0 {
-                met.push((maker, quantity));
-                left -= quantity;
+            if !is_within || left == 0 {
+                break;
             }
+            let quantity = left.min(maker.quantity.0);
+            met.push((maker, quantity));
+            left -= quantity;
         }
         met
     }
@@ -82,10 +89,10 @@ impl Reference {
         if order.minimum.0 < 0 || order.minimum > order.quantity {
             return Err(Refusal::MinimumOutOfRange);
         }
-        if self.find(order.id).is_some() {
+        if self.places.contains_key(&order.id) {
             return Err(Refusal::DuplicateId);
         }
-        if order.lifetime == Lifetime::Resting && self.len() >= self.orders_max {
+        if order.lifetime == Lifetime::Resting && self.places.len() >= self.orders_max {
             return Err(Refusal::BookFull);
         }
         let open = OpenOrder {
@@ -105,7 +112,8 @@ impl Reference {
         Ok(open)
     }
 
-    pub(crate) fn submit(&mut self, order: &NewOrder, events: &mut Vec<Event>) {
+    /// Matches a new order, and rests or cancels what is left of it.
+    pub fn submit(&mut self, order: &NewOrder, events: &mut Vec<Event>) {
         let id = order.id;
         match self.check(order) {
             Err(refusal) => events.push(Event::Refused { id, refusal }),
@@ -137,11 +145,7 @@ impl Reference {
                 quantity: WattHours(quantity),
             });
             left -= quantity;
-            let queue = self.side(maker.side).get_mut(&maker.price).unwrap();
-            queue[0].quantity.0 -= quantity;
-            if queue[0].quantity.0 == 0 {
-                self.remove(maker.id);
-            }
+            self.reduce(&maker, WattHours(maker.quantity.0 - quantity));
         }
         left
     }
@@ -154,30 +158,44 @@ impl Reference {
     }
 
     fn rest(&mut self, order: OpenOrder) {
+        self.places.insert(order.id, (order.side, order.price));
         let queues = self.side(order.side);
         queues.entry(order.price).or_default().push_back(order);
     }
 
-    fn remove(&mut self, id: u32) {
-        for side in [&mut self.bids, &mut self.offers] {
-            side.values_mut()
-                .for_each(|queue| queue.retain(|order| order.id != id));
-            side.retain(|_, queue| !queue.is_empty());
+    /// Lowers an open order's quantity in its place, and removes the order at zero.
+    fn reduce(&mut self, order: &OpenOrder, quantity: WattHours) {
+        let queues = self.side(order.side);
+        let queue = queues.entry(order.price).or_default();
+        let place = queue.iter().position(|queued| queued.id == order.id);
+        let place = place.expect("an open order is in its queue");
+        queue[place].quantity = quantity;
+        if quantity.0 > 0 {
+            return;
         }
+
+        queue.remove(place);
+        if queue.is_empty() {
+            queues.remove(&order.price);
+        }
+        self.places.remove(&order.id);
     }
 
-    pub(crate) fn cancel(&mut self, id: u32, events: &mut Vec<Event>) {
-        let Some(OpenOrder { quantity, .. }) = self.find(id) else {
+    /// Cancels an open order.
+    pub fn cancel(&mut self, id: u32, events: &mut Vec<Event>) {
+        let Some(order) = self.order(id) else {
             let refusal = Refusal::UnknownOrder;
             return events.push(Event::Refused { id, refusal });
         };
-        self.remove(id);
+        self.reduce(&order, WattHours::ZERO);
+        let quantity = order.quantity;
         events.push(Event::Cancelled { id, quantity });
     }
 
-    pub(crate) fn cancel_all(&mut self, account: u32, events: &mut Vec<Event>) {
-        let all = [self.orders(Side::Buy), self.orders(Side::Sell)].concat();
-        let own = all.iter().filter(|order| order.account == account);
+    /// Cancels an account's orders in the order of their IDs.
+    pub fn cancel_all(&mut self, account: u32, events: &mut Vec<Event>) {
+        let all = self.orders(Side::Buy).chain(self.orders(Side::Sell));
+        let own = all.filter(|order| order.account == account);
         let mut ids: Vec<u32> = own.map(|order| order.id).collect();
         ids.sort();
         for id in ids {
@@ -197,7 +215,7 @@ impl Reference {
         if quantity.0 < 1 || quantity.0 > ENERGY_MAX_WH {
             return Err(Refusal::QuantityOutOfRange);
         }
-        let old = self.find(id).ok_or(Refusal::UnknownOrder)?;
+        let old = self.order(id).ok_or(Refusal::UnknownOrder)?;
         let new = OpenOrder {
             price,
             quantity,
@@ -208,13 +226,14 @@ impl Reference {
     }
 
     /// A change, or a replacement, which never keeps an order's place.
-    pub(crate) fn change(
+    pub fn change(
         &mut self,
-        new: (u32, Price, WattHours),
+        id: u32,
+        price: Price,
+        quantity: WattHours,
         may_keep: bool,
         events: &mut Vec<Event>,
     ) {
-        let (id, price, quantity) = new;
         let (old, new) = match self.check_change(id, price, quantity) {
             Ok(change) => change,
             Err(refusal) => return events.push(Event::Refused { id, refusal }),
@@ -227,15 +246,9 @@ impl Reference {
             kept_priority,
         });
         if kept_priority {
-            let queue = self.side(old.side).get_mut(&price).unwrap();
-            queue
-                .iter_mut()
-                .find(|order| order.id == id)
-                .unwrap()
-                .quantity = quantity;
-            return;
+            return self.reduce(&old, quantity);
         }
-        self.remove(id);
+        self.reduce(&old, WattHours::ZERO);
         let left = self.trade(&new, events);
         if left > 0 {
             self.rest(OpenOrder {
