@@ -49,6 +49,8 @@ pub mod index;
 pub mod network;
 #[doc(hidden)]
 pub mod ports;
+#[doc(hidden)]
+pub mod process;
 pub mod restore;
 pub mod scrub;
 pub mod sessions;

@@ -1,11 +1,10 @@
 //! A park of real processes in a temporary folder.
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
-use std::time::{Duration, Instant};
+use std::process::{Command, ExitStatus, Stdio};
 use tempfile::TempDir;
 use wattle_client::api::{EventOutcome, Ready, Status};
 use wattle_client::{Author, Client, Credentials, Outcome, Trust};
@@ -20,6 +19,7 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::point::BuildingId;
 use wattle_node::clock::{ClockSettings, wall_ms};
 use wattle_node::config::{RaftSettings, RawConfig, RawPeer};
+use wattle_node::process::{self, Process};
 use wattle_node::{ports, setup};
 
 pub(crate) use crate::patience::PATIENCE;
@@ -39,7 +39,7 @@ pub struct Park {
 
 /// A running node; it is killed when the test ends.
 pub struct Node {
-    child: Child,
+    process: Process,
     pub ready: Ready,
     /// The certificates that clients trust, if the node uses TLS.
     trust: Option<Trust>,
@@ -246,19 +246,13 @@ pub fn wattled(config: &Path) -> Command {
 impl Node {
     /// Runs a command that starts a node with this data folder, and waits until it listens.
     pub fn start(mut command: Command, data_dir: &Path) -> Node {
-        let file = data_dir.join("ready.json");
-        let _ = fs::remove_file(&file);
-        let log = fs::File::create(data_dir.join("stderr.log")).unwrap();
-        let mut child = command.stderr(log).spawn().unwrap();
-        let ready = wait_for("the node to listen", || {
-            if let Some(status) = child.try_wait().unwrap() {
-                let log = fs::read_to_string(data_dir.join("stderr.log")).unwrap();
-                panic!("the node ended with {status}:\n{log}");
-            }
-            serde_json::from_slice(&fs::read(&file).ok()?).ok()
-        });
+        // Tests read the log of the latest start alone.
+        let log = data_dir.join("stderr.log");
+        let _ = fs::remove_file(&log);
+        let mut process = Process::spawn_node(&mut command, data_dir, &log).unwrap();
+        let ready = process.wait_until_ready(data_dir, PATIENCE).unwrap();
         Node {
-            child,
+            process,
             ready,
             trust: None,
         }
@@ -271,8 +265,7 @@ impl Node {
 
     /// kill -9.
     pub fn kill(mut self) {
-        self.child.kill().unwrap();
-        self.child.wait().unwrap();
+        self.process.kill().unwrap();
     }
 
     /// Sends SIGTERM and returns the exit status.
@@ -283,15 +276,11 @@ impl Node {
 
     /// Waits for the process to exit by itself.
     pub fn wait(mut self) -> ExitStatus {
-        wait_for("the node to end", || self.child.try_wait().unwrap())
+        self.process.wait(PATIENCE).unwrap()
     }
 
     pub fn signal(&self, signal: Signal) {
-        kill_process(self.pid(), signal).unwrap();
-    }
-
-    fn pid(&self) -> Pid {
-        Pid::from_raw(self.ready.pid.cast_signed()).unwrap()
+        self.process.signal(signal).unwrap();
     }
 
     pub fn client(&self) -> Client {
@@ -308,29 +297,10 @@ impl Node {
     }
 }
 
-impl Drop for Node {
-    fn drop(&mut self) {
-        // Under strace the child is strace, and the node outlives it; the pid is still the node's,
-        // since its parent has not been waited for.
-        if self.ready.pid != self.child.id() && matches!(self.child.try_wait(), Ok(None)) {
-            let _ = kill_process(self.pid(), Signal::KILL);
-        }
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
 /// Polls until `ask` returns a value.
 #[track_caller]
 pub fn wait_for<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
-    let start = Instant::now();
-    while start.elapsed() < PATIENCE {
-        if let Some(answer) = ask() {
-            return answer;
-        }
-        std::thread::sleep(Duration::from_millis(10));
-    }
-    panic!("waited {PATIENCE:?} in vain for {what}");
+    process::wait_for(what, PATIENCE, || Ok(ask())).unwrap()
 }
 
 /// Signs and submits an action, and expects every item of it to be accepted.

@@ -156,13 +156,13 @@ impl MeteredBuilding {
     /// Processor time of the gateway so far.
     #[must_use]
     pub fn processor_time(&self) -> Option<Duration> {
-        processor_time(self.gateway.as_ref()?.0.id())
+        processor_time(self.gateway.as_ref()?.pid())
     }
 
     /// The gateway's peak memory, in kilobytes.
     #[must_use]
     pub fn peak_memory_kb(&self) -> Option<u64> {
-        status_kb(self.gateway.as_ref()?.0.id(), "VmHWM:")
+        status_kb(self.gateway.as_ref()?.pid(), "VmHWM:")
     }
 
     /// The path of the gateway's log.
@@ -214,7 +214,7 @@ impl MeteredBuilding {
         (first, last): (DeliveryInterval, DeliveryInterval),
     ) -> anyhow::Result<Vec<MeterRegisters>> {
         if let Some(gateway) = &mut self.gateway {
-            let ended = gateway.0.try_wait()?;
+            let ended = gateway.exit_status()?;
             ensure!(
                 ended.is_none(),
                 "the gateway exited; see {}",

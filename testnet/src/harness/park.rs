@@ -4,13 +4,15 @@ mod newcomer;
 mod process;
 
 pub use process::NodeProcess;
-pub(crate) use process::{Process, processor_time, status_kb};
+pub(crate) use process::{processor_time, status_kb};
+pub(crate) use wattle_node::process::Process;
+pub use wattle_node::process::wait_for;
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use anyhow::{Context, bail};
+use anyhow::Context;
 use wattle_client::Client;
 use wattle_client::Credentials;
 use wattle_client::api::Status;
@@ -30,9 +32,6 @@ use crate::harness::script::Script;
 
 /// The polling interval.
 const POLL: Duration = Duration::from_millis(20);
-/// The most that one check of a condition counts toward its timeout. A longer one means that this
-/// process was suspended.
-const CHECK_MAX: Duration = Duration::from_secs(10);
 
 /// What a park is started with.
 #[derive(Debug, Clone)]
@@ -346,37 +345,6 @@ impl Park {
 /// If an address is invalid.
 pub fn client(urls: &[String]) -> anyhow::Result<Client> {
     Ok(Client::new(urls)?.with_retries(Duration::from_secs(60)))
-}
-
-/// Polls `condition` until it returns a value. Errors are retried until the timeout.
-///
-/// # Errors
-/// On timeout, with the condition's last error if there is one.
-pub fn wait_for<T>(
-    what: &str,
-    time_max: Duration,
-    mut condition: impl FnMut() -> anyhow::Result<Option<T>>,
-) -> anyhow::Result<T> {
-    let mut waited = Duration::ZERO;
-    let mut checked = Instant::now();
-    loop {
-        let seen = condition();
-        waited += checked.elapsed().min(CHECK_MAX);
-        checked = Instant::now();
-        match seen {
-            Ok(Some(value)) => return Ok(value),
-            Ok(None) if waited > time_max => {
-                bail!(
-                    "timed out after {} s waiting for {what}",
-                    time_max.as_secs()
-                )
-            }
-            Err(error) if waited > time_max => {
-                return Err(error.context(format!("timed out waiting for {what}")));
-            }
-            Ok(None) | Err(_) => std::thread::sleep(POLL),
-        }
-    }
 }
 
 pub(crate) fn free_address() -> anyhow::Result<String> {

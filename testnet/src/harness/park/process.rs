@@ -1,20 +1,19 @@
 //! One node as a process of its own.
 
 use std::ffi::OsString;
-use std::fs::{self, File};
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, bail};
-use rustix::process::{Pid, Signal, kill_process};
+use anyhow::{Context, ensure};
+use rustix::process::Signal;
 use wattle_client::Client;
-use wattle_client::api::{Ready, Status};
+use wattle_client::api::Status;
 use wattle_formats::registration::NodeId;
 use wattle_node::config::RawConfig;
-
-use super::wait_for;
+use wattle_node::process::Process;
 
 /// Linux reports CPU time in hundredths of a second on all supported architectures.
 const TICK_MS: u64 = 10;
@@ -38,7 +37,7 @@ pub struct NodeProcess {
 impl NodeProcess {
     /// The process ID, while it runs.
     pub fn pid(&self) -> Option<u32> {
-        self.child().as_ref().map(|child| child.0.id())
+        self.child().as_ref().map(Process::pid)
     }
 
     /// Writes `config` to `path`, without starting the node.
@@ -119,11 +118,9 @@ impl NodeProcess {
     /// # Errors
     /// If the process cannot be started.
     pub fn start(&self) -> anyhow::Result<()> {
-        // A killed node leaves a stale ready file.
-        let _ = fs::remove_file(self.ready_file());
         let mut command = self.command();
         command.args(["node", "run", "--config"]).arg(&self.config);
-        let child = Process::spawn(&mut command, &self.log())
+        let child = Process::spawn_node(&mut command, &self.data, &self.log())
             .with_context(|| format!("cannot start node {}", self.id))?;
         *self.child() = Some(child);
         Ok(())
@@ -141,46 +138,15 @@ impl NodeProcess {
         command
     }
 
-    fn ready_file(&self) -> PathBuf {
-        self.data.join("ready.json")
-    }
-
     /// Waits until it listens.
     ///
     /// # Errors
     /// If the process ends, or does not listen in time; with the end of its log.
     pub fn wait_until_ready(&self, time_max: Duration) -> anyhow::Result<()> {
-        let path = self.ready_file();
-        let mut guard = self.child();
-        let Process(child) = guard.as_mut().context("the node was not started")?;
-        let pid = child.id();
-        let waited = wait_for("the node to listen", time_max, || {
-            if let Some(status) = child.try_wait()? {
-                return Ok(Some(Err(status)));
-            }
-            let Ok(text) = fs::read_to_string(&path) else {
-                return Ok(None);
-            };
-            let ready: Ready = serde_json::from_str(&text)?;
-            Ok((ready.pid == pid).then_some(Ok(())))
-        });
-        match waited {
-            Ok(Ok(())) => Ok(()),
-            Ok(Err(status)) => {
-                bail!(
-                    "node {} exited during startup ({status}): {}",
-                    self.id,
-                    self.log_end()
-                )
-            }
-            Err(error) => Err(error.context(format!("node {}: {}", self.id, self.log_end()))),
-        }
-    }
-
-    fn log_end(&self) -> String {
-        let text = fs::read_to_string(self.log()).unwrap_or_default();
-        let lines: Vec<&str> = text.lines().collect();
-        lines[lines.len().saturating_sub(5)..].join("\n")
+        let mut child = self.child();
+        let child = child.as_mut().context("the node was not started")?;
+        let ready = child.wait_until_ready(&self.data, time_max);
+        ready.map(drop).with_context(|| format!("node {}", self.id))
     }
 
     /// Fetches the node's status.
@@ -253,7 +219,7 @@ impl NodeProcess {
     fn signal(&self, signal: Signal) -> anyhow::Result<()> {
         let child = self.child();
         let child = child.as_ref().context("the node is not running")?;
-        Ok(kill_process(Pid::from_child(&child.0), signal)?)
+        Ok(child.signal(signal)?)
     }
 
     /// Asks it to stop and waits until it has.
@@ -264,16 +230,16 @@ impl NodeProcess {
         let Some(mut child) = self.child().take() else {
             return Ok(());
         };
-        kill_process(Pid::from_child(&child.0), Signal::TERM)?;
-        let waited = wait_for("the node to stop", STOP_MAX, || Ok(child.0.try_wait()?));
-        match waited {
-            Ok(status) if status.success() => Ok(()),
-            Ok(status) => bail!("node {} exited with {status}: {}", self.id, self.log_end()),
-            Err(error) => {
-                child.kill()?;
-                Err(error.context(format!("node {} had to be killed", self.id)))
-            }
-        }
+        child.signal(Signal::TERM)?;
+        let status = child.wait(STOP_MAX);
+        let status = status.with_context(|| format!("node {} had to be killed", self.id))?;
+        ensure!(
+            status.success(),
+            "node {} exited with {status}: {}",
+            self.id,
+            child.log_end()
+        );
+        Ok(())
     }
 
     /// Leaves the process running on drop.
@@ -297,29 +263,4 @@ pub(crate) fn processor_time(pid: u32) -> Option<Duration> {
     let ticks = |field: usize| fields.get(field)?.parse::<u64>().ok();
     let ticks = ticks(11)? + ticks(12)?;
     Some(Duration::from_millis(ticks * TICK_MS))
-}
-
-/// A child process that is killed on drop, so that a failed run leaves nothing behind.
-#[derive(Debug)]
-pub(crate) struct Process(pub(crate) Child);
-
-impl Process {
-    /// Starts `command` and appends its output to `log`.
-    pub(crate) fn spawn(command: &mut Command, log: &Path) -> std::io::Result<Self> {
-        let log = File::options().create(true).append(true).open(log)?;
-        command.stdout(log.try_clone()?).stderr(log);
-        command.stdin(Stdio::null()).spawn().map(Self)
-    }
-
-    pub(crate) fn kill(&mut self) -> std::io::Result<()> {
-        self.0.kill()?;
-        self.0.wait().map(drop)
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        // Nothing can be done about a failure here.
-        let _ = self.kill();
-    }
 }
