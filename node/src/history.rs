@@ -311,7 +311,10 @@ impl History {
     pub fn keep_for_month(&mut self, clock: (Timestamp, i16), final_due: Option<Timestamp>) {
         let published = self.published;
         let size = self.builder.size();
-        let is_kept = self.months.published(published, clock, size, final_due);
+        let (now, offset) = clock;
+        let is_kept = self
+            .months
+            .published(published, now, offset, size, final_due);
         self.note_kept(is_kept);
     }
 

@@ -151,19 +151,16 @@ pub fn verify_collected(
             }
             list_uncovered(source, checkpoint.size(), &mut findings);
             let is_satisfied = verdict.satisfied;
-            let voters = walked.ledger.as_ref().and_then(|ledger| {
-                let history = (ledger.genesis(), ledger.members(), walked.steps);
-                let is_from_genesis = findings.unchecked == 0;
-                voters::report(
-                    source,
-                    &note,
-                    &checkpoint,
-                    policy,
-                    is_satisfied,
-                    is_from_genesis,
-                    history,
-                )
-            });
+            let is_from_genesis = findings.unchecked == 0;
+            let voters = voters::report(
+                source,
+                &note,
+                &checkpoint,
+                policy,
+                is_satisfied,
+                is_from_genesis,
+                &walked,
+            );
             if let Some(voters) = voters.as_ref()
                 && !is_satisfied
             {

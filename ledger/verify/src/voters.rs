@@ -17,6 +17,8 @@ use wattle_formats::nodes::{MemberChange, seal_quorum};
 use wattle_formats::registration::NodeId;
 use wattle_state::registry::members::Members;
 
+use crate::walk::PassResult;
+
 /// The maximum number of membership steps to list. Earlier ones are only counted.
 const STEPS_LISTED_MAX: usize = 64;
 /// The maximum number of older checkpoints to try, newest first.
@@ -124,8 +126,11 @@ pub(crate) fn report(
     policy: &Policy,
     is_satisfied: bool,
     is_from_genesis: bool,
-    (genesis, members, steps): (&Genesis, &Members, Steps),
+    pass: &PassResult,
 ) -> Option<VoterReport> {
+    let ledger = pass.ledger.as_ref()?;
+    let (genesis, members, steps) = (ledger.genesis(), ledger.members(), &pass.steps);
+
     // The entries that were read may start after the last change.
     if steps.count == 0 && members.membership().since == 0 {
         return None;
@@ -142,7 +147,7 @@ pub(crate) fn report(
     };
     Some(VoterReport {
         steps: steps.count,
-        latest: steps.last,
+        latest: steps.last.clone(),
         since: members.membership().since,
         quorum: seal_quorum(ids.len()),
         cosigned: ids.iter().copied().filter(has_cosigned).collect(),

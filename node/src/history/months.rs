@@ -60,7 +60,8 @@ impl MonthEnds {
     pub(super) fn published(
         &mut self,
         size: u64,
-        (now, utc_offset_minutes): (Timestamp, i16),
+        now: Timestamp,
+        utc_offset_minutes: i16,
         log_size: u64,
         final_due: Option<Timestamp>,
     ) -> io::Result<bool> {
@@ -107,22 +108,22 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         // 2026-07-01 00:00 in Shanghai.
         let july = DeliveryInterval(1_980_928).start();
-        let at = |minutes: u64| (july.plus_millis(minutes * 60_000), 480);
+        let at = |minutes: u64| july.plus_millis(minutes * 60_000);
         let mut ends = MonthEnds::open(folder.path()).unwrap();
         assert!(
-            ends.published(100, at(59), 100, None).unwrap(),
+            ends.published(100, at(59), 480, 100, None).unwrap(),
             "after May's final run"
         );
-        assert!(!ends.published(110, at(59), 110, None).unwrap());
+        assert!(!ends.published(110, at(59), 480, 110, None).unwrap());
         assert!(
-            !ends.published(119, at(60), 130, None).unwrap(),
+            !ends.published(119, at(60), 480, 130, None).unwrap(),
             "June's last quarter is not sealed"
         );
-        assert!(ends.published(130, at(61), 140, None).unwrap());
-        assert!(!ends.published(150, at(62), 150, None).unwrap());
+        assert!(ends.published(130, at(61), 480, 140, None).unwrap());
+        assert!(!ends.published(150, at(62), 480, 150, None).unwrap());
         let mut again = MonthEnds::open(folder.path()).unwrap();
         assert_eq!(again.retained_sizes(), Set::from([100, 130]));
-        assert!(!again.published(160, at(90), 160, None).unwrap());
+        assert!(!again.published(160, at(90), 480, 160, None).unwrap());
     }
 
     #[test]
@@ -130,13 +131,13 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         // 2026-07-08 00:05 in Shanghai: June's final run began five minutes ago.
         let due = DeliveryInterval(1_980_928 + 7 * 96).start();
-        let clock = (due.plus_millis(300_000), 480);
+        let clock = due.plus_millis(300_000);
         let mut ends = MonthEnds::open(folder.path()).unwrap();
-        assert!(!ends.published(100, clock, 100, Some(due)).unwrap());
-        assert!(!ends.published(150, clock, 150, Some(due)).unwrap());
+        assert!(!ends.published(100, clock, 480, 100, Some(due)).unwrap());
+        assert!(!ends.published(150, clock, 480, 150, Some(due)).unwrap());
         // The next one is July's, in August.
         let august = Some(due.plus_millis(31 * 86_400_000));
-        assert!(ends.published(190, clock, 190, august).unwrap());
+        assert!(ends.published(190, clock, 480, 190, august).unwrap());
         assert_eq!(ends.retained_sizes(), Set::from([190]));
     }
 }

@@ -59,7 +59,9 @@ impl ChargeColumn {
 
 /// Names the columns that explain most of the differing bills, and how they can be billed.
 pub(super) fn offer(columns: &[ChargeColumn], comparison: &mut Comparison) {
-    let gaps = Vec::from_iter(comparison.figures().filter_map(Gap::of));
+    let figures = comparison.figures();
+    let gaps =
+        Vec::from_iter(figures.filter_map(|(name, sheet, draft)| Gap::of(name, sheet, draft)));
     let Some(chosen) = explaining(columns, &gaps).filter(|_| comparison.counts().1 > 0) else {
         return;
     };
@@ -124,7 +126,7 @@ fn price_per_kwh(columns: &[&ChargeColumn], gaps: &[Gap<'_>]) -> Option<Price> {
 }
 
 impl<'a> Gap<'a> {
-    fn of((name, sheet, draft): (&'a str, ComparedFigures, ComparedFigures)) -> Option<Gap<'a>> {
+    fn of(name: &'a str, sheet: ComparedFigures, draft: ComparedFigures) -> Option<Gap<'a>> {
         Some(Gap {
             name,
             total: sheet.amount?,
