@@ -94,7 +94,8 @@ fn for_each_park(draw: fn(u64) -> Park, run: impl Fn(&Park, u64)) {
         }
         has_failed
     });
-    assert_eq!(Vec::from_iter(failed), [0_u64; 0], "these seeds failed");
+    let failed = Vec::from_iter(failed);
+    assert!(failed.is_empty(), "these seeds failed: {failed:?}");
 }
 
 #[test]
@@ -202,7 +203,8 @@ fn run(park: &Park) {
             .bills
             .iter()
             .filter(|it| it.outcome != CheckOutcome::Passed);
-        assert_eq!(Vec::from_iter(doubted), [&reconciled.bills[0]; 0], "{name}");
+        let doubted = Vec::from_iter(doubted);
+        assert!(doubted.is_empty(), "{name}: {doubted:?}");
         if index + 1 < MONTHS {
             clerk
                 .office

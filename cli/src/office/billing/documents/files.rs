@@ -120,13 +120,21 @@ pub(super) fn drafts(
     written.print(books, output)
 }
 
+/// Which of a month's documents to write.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Contents {
+    Vouchers,
+    BillsAndVouchers,
+}
+
 pub(super) fn write(
     args: &FilesArgs,
-    with_bills: bool,
+    contents: Contents,
     books: &Books<'_>,
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
+    let with_bills = contents == Contents::BillsAndVouchers;
     let park = books.park;
     let customers = &books.customers;
     let settings = read_settings(args.accounts.clone(), settings)?;
