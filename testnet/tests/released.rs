@@ -15,7 +15,8 @@ use wattle_state::ledger::Ledger;
 /// the fifth netted. From the sixth on, they share a common area, and the seventh bills by reading
 /// periods. The eighth has a roof, an undelivered order and no main export meter. The ninth has a
 /// plant with its own price, pool limits, a restated factor and a utility bill without exports.
-const LOGS: [(&str, u64, &str); 9] = [
+/// The tenth comes from a billing sheet, and passes on the lines of its utility bills.
+const LOGS: [(&str, u64, &str); 10] = [
     (
         "7532650",
         6_074,
@@ -60,6 +61,11 @@ const LOGS: [(&str, u64, &str); 9] = [
         "c9319961",
         35_459,
         "64cc9d11e8a5b35ef4b5cd125c3420b04646312651b861a2b9f654eed7a4ef07",
+    ),
+    (
+        "e2602c7d",
+        40_489,
+        "5bf5b724dfd6a9837740b1ccc6f6fb25383485759fe66d096cf0902b6789bddb",
     ),
 ];
 
