@@ -354,7 +354,7 @@ pub(crate) fn is_well_above(amount: i128, due: i128, payer: &Customer) -> bool {
 /// The doubt about a payment that is well above what is due.
 pub fn above_due_text(amount: i128, due: i128) -> String {
     tr!(
-        "{0} is well above the {1} that the tenant owes, including drafts. If it includes rent or \
+        "{0} is well above the {1} that the tenant owes with its next bill. If it includes rent or \
          water, record only the part for electricity",
         shown::money(amount),
         shown::money(due)

@@ -97,7 +97,7 @@ fn share_solar(demo: &DemoPark) -> Result<(), Failure> {
     ))?;
     print_table(&gains(day.tenants))?;
     print_paragraph(&tr!(
-        "The gain is over the grid's prices, and comes out of the landlord's margin."
+        "Gains are relative to the grid's prices, and reduce the landlord's margin."
     ))?;
     show_carbon(demo)
 }
@@ -181,7 +181,7 @@ fn trade(demo: &DemoPark) -> Result<(), Failure> {
         shown::price(outcome.price)
     ))?;
     print_paragraph(&tr!(
-        "The gain is over the pool, and comes from the neighbors who lose its energy."
+        "Gains and losses are relative to sharing the same energy in the pool."
     ))
 }
 
