@@ -1,5 +1,7 @@
 //! Plausibility checks on a file's readings.
 
+use std::collections::BTreeSet;
+
 use tr::tr;
 use wattle_formats::registration::MeterKind;
 use wattle_market::interval::DeliveryInterval;
@@ -229,7 +231,8 @@ pub(crate) fn zeros(
             && hours.iter().filter(|it| **it == 0).count() >= NIGHT_HOURS_MIN
             && has_one_day(&hours);
     let most = *hours.iter().max()?;
-    let is_dark = |at| is_plant && hours[hour_of(at)] * 2 < most;
+    let outages = outages(readings);
+    let is_dark = |at| is_plant && hours[hour_of(at)] * 2 < most && !outages.contains(&at);
 
     let mut runs: Vec<(DeliveryInterval, u64)> = Vec::new();
     for (interval, energy) in readings.iter() {
@@ -258,6 +261,21 @@ pub(crate) fn zeros(
 /// A meter that is idle in the same long night on so many days has not lost its data.
 const PLANT_DAYS_MIN: u64 = 2;
 const NIGHT_HOURS_MIN: usize = 6;
+
+/// The intervals in which a plant's output stops abruptly, to return sooner than after a night.
+fn outages(readings: &Readings) -> BTreeSet<DeliveryInterval> {
+    let night = NIGHT_HOURS_MIN as u64 * DeliveryInterval::PER_HOUR;
+    let daylight = readings.greatest().map_or(0, |energy| energy.0 / 4);
+    let output = || readings.iter().filter(|(_, energy)| energy.0 > 0);
+
+    let mut outages = BTreeSet::new();
+    for ((from, before), (until, after)) in output().zip(output().skip(1)) {
+        if until.0 - from.0 <= night && before.min(after).0 >= daylight {
+            outages.extend((from.0 + 1..until.0).map(DeliveryInterval));
+        }
+    }
+    outages
+}
 
 fn hour_of(interval: DeliveryInterval) -> usize {
     (interval.0 / DeliveryInterval::PER_HOUR % 24) as usize

@@ -232,6 +232,23 @@ fn zeros_that_a_registered_meter_explains_raise_no_warning() {
 }
 
 #[test]
+fn a_registered_plant_is_flagged_for_zeros_at_noon_but_not_at_night() {
+    let warnings = |output: &dyn Fn(u32) -> i64| {
+        let mut file = read_as(&two_days(&[("a (Wh)", output)]), &[]).unwrap();
+        file.excuse_zeros(&[Some(MeterKind::Generation)]);
+        file.warnings()
+    };
+    let interrupted = |quarter: u32| match quarter % 96 {
+        44..=51 => 0,
+        _ => sun(quarter),
+    };
+
+    assert_eq!(warnings(&sun), Vec::<String>::new());
+    let found = warnings(&interrupted).concat();
+    assert!(found.contains("exactly 0 for 16 interval(s)"), "{found}");
+}
+
+#[test]
 fn repeated_anomalies_raise_one_warning_per_meter_and_kind() {
     let night = |quarter: u32| match quarter % 96 {
         0..=23 => -30,
