@@ -174,7 +174,7 @@ pub(crate) enum Command {
     /// Record deposits, withdrawals and utility bills
     #[command(subcommand)]
     Treasurer(TreasurerCommand),
-    /// Draft, approve and correct monthly bills
+    /// Import the billing sheet, and draft and approve monthly bills
     #[command(subcommand)]
     Billing(BillingCommand),
     /// Correct a wrong input in closed and open months

@@ -328,11 +328,17 @@ impl<'a> Park<'a> {
 
     /// The tenant's key. Without one, an administrative key reads a named participant.
     pub(crate) fn key_for(&self, who: &WhoArgs) -> Result<SigningKey, Failure> {
-        if who.participant.is_some() && !self.settings.key_path(TENANT_KEY)?.exists() {
-            self.reader_key()
-        } else {
-            self.key(TENANT_KEY)
+        let has_own = self.settings.key_path(TENANT_KEY)?.exists();
+        if who.participant.is_some() && !has_own {
+            return self.reader_key();
         }
+
+        let key = self.key(TENANT_KEY);
+        if !has_own && self.settings.key_path(REGISTRAR_KEY)?.exists() {
+            let next = tr!("specify a participant with --participant");
+            return key.map_err(|failure| failure.with_next(next));
+        }
+        key
     }
 
     /// The same with a key that was read already.

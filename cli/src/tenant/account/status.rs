@@ -5,6 +5,7 @@ mod text;
 use std::path::PathBuf;
 
 use serde::Serialize;
+use tr::tr;
 use wattle_checks::participant::ParticipantLabel;
 use wattle_checks::price::{PoolHistory, PriceSource};
 use wattle_client::Client;
@@ -26,8 +27,8 @@ use crate::shared::client::park::{
     Park, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY, TREASURER_KEY, open_outbox,
 };
 use crate::shared::files::secret;
-use crate::shared::files::settings::Settings;
-use crate::shared::terminal::failure::Failure;
+use crate::shared::files::settings::{SETUP_FILE, Settings};
+use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::roles::first_steps;
 
@@ -88,7 +89,7 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         }
         return Err(failure);
     }
-    let park = Park::open(settings)?;
+    let park = Park::open(settings).map_err(|failure| with_start_hint(failure, settings))?;
     output.show_times(park.offset());
     let registry = park.registry()?;
     let key = key(settings)?;
@@ -108,6 +109,20 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
     output.print(&overview, |writer| {
         text::write(writer, &overview, &registry, &park, is_verbose)
     })
+}
+
+/// Setup's park stops with its window, and no node answers then.
+fn with_start_hint(failure: Failure, settings: &Settings) -> Failure {
+    let has_node = settings
+        .data_dir()
+        .is_ok_and(|folder| folder.join(SETUP_FILE).exists());
+    match &failure {
+        Failure::Described(error) if has_node && error.exit == Exit::Unreachable => failure
+            .with_next(tr!(
+                "if the park of this computer is stopped, start it: wattle setup"
+            )),
+        _ => failure,
+    }
 }
 
 fn month(

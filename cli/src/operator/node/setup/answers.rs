@@ -22,11 +22,9 @@ use crate::operator::node::join::service::SERVICE_DIR;
 use crate::shared::client::park::REGISTRAR_KEY;
 use crate::shared::client::trust::GENESIS_FILE;
 use crate::shared::files::folder;
-use crate::shared::files::settings::Settings;
+use crate::shared::files::settings::{SETUP_FILE, Settings};
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::question;
-
-pub(super) const FILE: &str = "setup.json";
 
 /// The node's directory below the office's, unless it is the service's.
 pub(super) const NODE_FOLDER: &str = "node";
@@ -110,12 +108,12 @@ impl Progress {
     }
 
     pub(super) fn read(office: &Path) -> Result<Option<Progress>, Failure> {
-        folder::read_json(&office.join(FILE))
+        folder::read_json(&office.join(SETUP_FILE))
     }
 
     pub(super) fn save(&self, office: &Path) -> Result<(), Failure> {
         folder::create(office)?;
-        folder::write_json(&office.join(FILE), self)
+        folder::write_json(&office.join(SETUP_FILE), self)
     }
 
     /// The saved answers with the flags applied, or else new ones.

@@ -13,13 +13,13 @@ use wattle_formats::registration::NodeId;
 use wattle_words::shown;
 
 use super::summary::BackupSummary;
-use super::{Setup, answers, mirror, process, sudo};
+use super::{Setup, mirror, process, sudo};
 use crate::shared::changes::review::warn;
 use crate::shared::client::restore::replay;
 use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
 use crate::shared::exports::backup::Continuous;
 use crate::shared::files::folder;
-use crate::shared::files::settings::OUTBOX_FOLDER;
+use crate::shared::files::settings::{OUTBOX_FOLDER, SETUP_FILE};
 use crate::shared::machines::node_config::CONFIG_FILE;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::messages;
@@ -237,8 +237,8 @@ impl Setup<'_> {
         self.check_folder(folder)?;
         *unencrypted_keys = mirror::copy(&self.office, &folder.files)?;
         mirror::copy_entry(
-            &self.office.join(answers::FILE),
-            &folder.files.join(answers::FILE),
+            &self.office.join(SETUP_FILE),
+            &folder.files.join(SETUP_FILE),
         )?;
         mirror::copy_entry(
             &self.node.join(CONFIG_FILE),

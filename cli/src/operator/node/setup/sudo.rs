@@ -15,7 +15,7 @@ use wattle_client::export::Backup;
 use wattle_client::system;
 use wattle_words::shown;
 
-use super::answers::{self, NODE_FOLDER, Progress};
+use super::answers::{NODE_FOLDER, Progress};
 use super::args::SetupArgs;
 use super::backup::Folder;
 use super::{Setup, mirror, process, units};
@@ -25,7 +25,7 @@ use crate::operator::node::join::service::{self, SERVICE_DIR};
 use crate::shared::client::trust::GENESIS_FILE;
 use crate::shared::exports::backup::backups_in;
 use crate::shared::files::folder;
-use crate::shared::files::settings::Settings;
+use crate::shared::files::settings::{SETUP_FILE, Settings};
 use crate::shared::machines::node_config::CONFIG_FILE;
 use crate::shared::terminal::failure::{Exit, Failure};
 
@@ -42,7 +42,7 @@ pub(super) fn office_directory(args: &SetupArgs, settings: &Settings) -> Result<
     let given = settings.data_dir()?;
     let given = std::path::absolute(given).map_err(|it| Failure::file("read", given, &it))?;
     let default = system::data_home(|name| std::env::var_os(name)).map(|it| it.join("wattle"));
-    let is_unused = default.as_ref() == Some(&given) && !given.join(answers::FILE).exists();
+    let is_unused = default.as_ref() == Some(&given) && !given.join(SETUP_FILE).exists();
     let Some(home) = system::sudo_data_home().filter(|_| is_unused) else {
         return Ok(given);
     };

@@ -11,10 +11,10 @@ use tr::tr;
 use wattle_client::system;
 use wattle_words::shown;
 
-use super::{Setup, answers};
+use super::Setup;
 use crate::operator::node::join::service;
 use crate::shared::files::folder;
-use crate::shared::files::settings::Settings;
+use crate::shared::files::settings::{SETUP_FILE, Settings};
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::question;
 
@@ -71,7 +71,7 @@ pub(super) fn check(office: &Path) -> Result<(), Failure> {
 
 /// Another user's directory may be unreadable.
 fn is_in_use(office: &Path) -> bool {
-    office.join(answers::FILE).try_exists().unwrap_or(true)
+    office.join(SETUP_FILE).try_exists().unwrap_or(true)
 }
 
 /// Starts a unit, and those that it wants.

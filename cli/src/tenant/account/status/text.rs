@@ -262,7 +262,9 @@ fn next_steps(overview: &Overview) -> Vec<String> {
         } else {
             tr!("See also: wattle trades, wattle usage, wattle bill, wattle status --verbose")
         }],
-        (Some(Role::Registrar), _) => vec![tr!("next: wattle park list, wattle doctor")],
+        (Some(Role::Registrar), _) => vec![tr!(
+            "next: wattle billing sheet, wattle trades --participant NAME, wattle doctor"
+        )],
         (Some(Role::Treasurer), _) => vec![tr!("next: wattle treasurer --help")],
         (Some(Role::Regulator), _) => vec![tr!("next: wattle export --out DIR")],
         (Some(_), _) => vec![tr!("next: wattle --help")],

@@ -14,13 +14,13 @@ use super::copies::LedgerCopy;
 use super::keys::OfficeKey;
 use super::{NETWORK_KEY, Restore, STAGING};
 use crate::operator::node::join::directory;
-use crate::operator::node::setup::answers::{self, Address, NODE_FOLDER, ParkAnswers, Progress};
+use crate::operator::node::setup::answers::{Address, NODE_FOLDER, ParkAnswers, Progress};
 use crate::operator::node::setup::backup::{Folder, POSITION_FILE, Position};
 use crate::operator::node::setup::{Setup, files, mirror};
 use crate::shared::changes::review::warn;
 use crate::shared::client::trust::{self, GENESIS_FILE, read_genesis};
 use crate::shared::files::folder;
-use crate::shared::files::settings::OUTBOX_FOLDER;
+use crate::shared::files::settings::{OUTBOX_FOLDER, SETUP_FILE};
 use crate::shared::machines::node_config::CONFIG_FILE;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::messages;
@@ -88,7 +88,7 @@ impl Restore<'_> {
 
         let leaving = self.office.join(LEAVING);
         folder::create(&leaving)?;
-        let own = [answers::FILE, NETWORK_KEY, NODE_FOLDER, POSITION_FILE];
+        let own = [SETUP_FILE, NETWORK_KEY, NODE_FOLDER, POSITION_FILE];
         for name in mirror::names(self.office)? {
             if mirror::is_saved(&name) || own.contains(&name.as_str()) {
                 folder::rename(&self.office.join(&name), &leaving.join(&name))?;
