@@ -66,10 +66,12 @@ async function upload(path, content) {
   await page.waitForSelector("[data-upload]:not([aria-busy])");
 }
 
-function signAll() {
+async function signAll() {
   const items = waiting().map((it) => it.item);
   const statuses = json("", "sign", ...items, "--yes").map((it) => it.status);
   assert.deepEqual([statuses, waiting()], [items.map(() => "signed"), []]);
+  // A page that waits for these signatures reloads itself, which would interrupt the next visit.
+  await page.waitForFunction(() => !document.querySelector("[data-requests]"));
 }
 
 async function closeMonth() {
@@ -142,7 +144,7 @@ test("bank details, keys and corrections of closed months wait for one command",
   assert.match(JSON.stringify(items), new RegExp(`${paper.key}.*6222000000000004.*5,000.00`));
   const limit = () => json("treasurer", "balance", "--participant", SUCCESSOR).credit_limit;
   assert.equal(limit(), 0);
-  signAll();
+  await signAll();
   assert.equal(limit(), 5_000e9);
   assert.throws(() => cli("", "sign", items[0].item), { status: 2 });
   await closeMonth();
@@ -202,7 +204,7 @@ test("a list is signed as far as the browser may, and the rest waits", async () 
   assert.deepEqual(await registered(), ["SH-11"]);
   await visit("/waiting?lang=zh-CN");
   await check(page, "office-waiting-zh");
-  signAll();
+  await signAll();
   assert.deepEqual(await registered(), ["SH-11", "SH-12"]);
   assert.match(cli("treasurer", "billing", "receivables"), /裁缝铺.*120\.50/);
   await upload("/tenants/import?lang=en", list);
@@ -222,7 +224,7 @@ test("future leases are signed at once, and past prices and payouts wait", async
     waiting().map((it) => it.kind),
     ["deposits", "lease", "prices", "payout"],
   );
-  signAll();
+  await signAll();
   const leases = json("", "registrar", "lease", "list").versions.map((it) => it[2].fee / 1e9);
   assert.deepEqual(leases, [70, 80]);
   const { tariffs } = await api(page, "/v1/registry");
