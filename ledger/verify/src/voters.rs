@@ -129,7 +129,9 @@ pub(crate) fn report(
     pass: &PassResult,
 ) -> Option<VoterReport> {
     let ledger = pass.ledger.as_ref()?;
-    let (genesis, members, steps) = (ledger.genesis(), ledger.members(), &pass.steps);
+    let genesis = ledger.genesis();
+    let members = ledger.members();
+    let steps = &pass.steps;
 
     // The entries that were read may start after the last change.
     if steps.count == 0 && members.membership().since == 0 {

@@ -92,7 +92,7 @@ fn one_row(mut rows: Vec<(Option<Band>, SheetRow)>) -> Option<SheetRow> {
 }
 
 impl SheetRow {
-    /// Whether a later row repeats this one's names, or leaves them blank.
+    /// Whether `next` has the same tenant, room and meter number, or leaves them blank.
     fn has_names_of(&self, next: &SheetRow) -> bool {
         let is_same =
             |role: &SheetRole| next.get(*role).is_none_or(|it| self.get(*role) == Some(it));

@@ -337,7 +337,7 @@ fn unread_or_replaced_meter_does_not_stop_the_other_rows() {
     assert_eq!(office.bills("2026-11")[1], "面馆 470.00");
 }
 
-/// Several unclear rows are consecutive, so that one's answer changes the guess for the next.
+/// Unclear rows are adjacent, so that each answer changes the default payer of the row below.
 #[test]
 fn random_rows_reach_their_true_payers_or_a_question() {
     for seed in seeds(0..10) {
