@@ -68,9 +68,8 @@ fn at_most_one_honest_month_in_ten_raises_an_item_for_the_treasurer() {
             clerk.office.use_browser();
             clerk.enter_month(index);
             // The model's utility bill is random, so a check can fail with good reason.
-            clerk
-                .office
-                .submit_with(2, Action::ApproveMonth { month: month(name) });
+            let approval = clerk.office.planned_approval(month(name));
+            clerk.office.submit_with(2, approval);
         }
         for item in super::browser_changes::report(&clerk.office, None).months {
             println!(
@@ -206,9 +205,7 @@ fn run(park: &Park) {
         let doubted = Vec::from_iter(doubted);
         assert!(doubted.is_empty(), "{name}: {doubted:?}");
         if index + 1 < MONTHS {
-            clerk
-                .office
-                .submit(Action::ApproveMonth { month: draft.month });
+            clerk.office.approve(draft.month);
         }
     }
 

@@ -192,9 +192,7 @@ fn only_the_treasurer_dismisses_an_item_and_a_later_change_brings_it_back() {
     assert_eq!(report(&office, None).months, []);
     assert_eq!(refund(&mut office).doubts(), []);
 
-    office.submit(Action::ApproveMonth {
-        month: month("2026-11"),
-    });
+    office.approve(month("2026-11"));
     office.advance("2026-12-07");
     let text = text_of(&office, &report(&office, None).months[0]);
     assert!(

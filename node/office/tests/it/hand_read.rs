@@ -6,7 +6,6 @@ mod plant;
 
 use wattle_defaults::park::{TARIFF, UTC_OFFSET_MINUTES};
 use wattle_formats::edition::EDITIONS;
-use wattle_formats::event::Action;
 use wattle_formats::record::{HandReadPool, ReadingRule, Record};
 use wattle_office::entry::task;
 use wattle_office::plan::prices::Prices;
@@ -86,7 +85,7 @@ fn read(office: &mut Office, rows: &str) -> Vec<Doubt> {
 }
 
 fn approve(office: &mut Office, name: &str) {
-    office.submit(Action::ApproveMonth { month: month(name) });
+    office.approve(month(name));
 }
 
 /// A roof is paid 0.4155 CNY/kWh for 50,000 kWh, and the utility pays this amount for 8,000 kWh.

@@ -4,6 +4,7 @@
 //! 100 kWh. All meters are read by hand.
 
 mod founding;
+mod month_end;
 
 use std::cell::OnceCell;
 use std::sync::{LazyLock, Mutex};

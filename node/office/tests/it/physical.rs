@@ -3,7 +3,9 @@
 //! Each seed is a park. `WATTLE_BILL_SEEDS=100..200` runs others than the usual ones.
 
 mod clerk;
+mod life;
 mod truth;
+mod upkeep;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -14,7 +16,6 @@ use wattle_formats::books::{BillException, Booking, CheckOutcome, Reconciliation
 use wattle_formats::derived::Fact;
 use wattle_formats::edition::{EDITIONS, REGISTER_RULES};
 use wattle_formats::entry::Entry;
-use wattle_formats::event::Action;
 use wattle_formats::trace::TraceTerms;
 use wattle_market::green::{GreenSums, Settled};
 use wattle_market::points::Points;
@@ -22,6 +23,7 @@ use wattle_state::billing::MonthDraft;
 
 use super::bills::seeds;
 use clerk::Clerk;
+use life::Life;
 use truth::{Layout, MONTHS, Park};
 
 /// These parks have every layout, both read by hand and with interval meters.
@@ -99,7 +101,8 @@ fn default_seeds_cover_every_meter_layout_with_manual_and_automatic_reading() {
 }
 
 fn faults(park: &Park, edition: u32) -> Vec<(Fault, String)> {
-    let mut clerk = Clerk::set_up_park(park, edition);
+    let life = Life::default();
+    let mut clerk = Clerk::set_up_park(park, &life, edition);
     let mut faults = Vec::new();
     for month in 0..MONTHS {
         clerk.enter_month(month);
@@ -125,9 +128,7 @@ fn faults(park: &Park, edition: u32) -> Vec<(Fault, String)> {
             );
         }
         if month + 1 < MONTHS {
-            clerk
-                .office
-                .submit(Action::ApproveMonth { month: draft.month });
+            clerk.office.approve(draft.month);
         }
     }
     faults.extend(clerk.questions.into_iter().map(|it| (Fault::Question, it)));

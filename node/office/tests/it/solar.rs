@@ -256,9 +256,7 @@ fn a_plant_earns_the_price_of_the_tenant_list_and_then_a_backdated_one() {
     }
     assert_eq!(feed_in_payment(&mut office), 1_800);
 
-    office.submit(Action::ApproveMonth {
-        month: month("2026-10"),
-    });
+    office.approve(month("2026-10"));
     office.advance("2026-11-06");
     let bill = printed(&office.desk().bill(ROOF, "2026-10"));
     assert!(bill.contains("auction"), "{bill}");
@@ -300,9 +298,7 @@ fn a_sellers_bill_shows_the_kwh_of_its_valley_deduction_and_no_loss_from_trading
     let rule = ReadingRule::new(first, 1, HandReadPool::Unbounded);
     office.submit(rule.action());
     office.submit(uniform("0.3155").action(first).backdate("valley"));
-    office.submit(Action::ApproveMonth {
-        month: month("2026-10"),
-    });
+    office.approve(month("2026-10"));
     office.advance("2026-11-06");
 
     let desk = office.desk();

@@ -139,6 +139,10 @@ impl Random {
         (low + (mixed ^ (mixed >> 31)) % (high - low + 1)) as f64
     }
 
+    pub(crate) fn one_of<'a, T>(&mut self, choices: &'a [T]) -> &'a T {
+        &choices[self.between(0, choices.len() as u64 - 1) as usize]
+    }
+
     fn some_of(&mut self, terms: &[Term]) -> BTreeSet<Term> {
         terms
             .iter()

@@ -2,7 +2,6 @@
 //! after the close. Its bills and notes must come to what the model gives the faultless park.
 
 use wattle_formats::bill::LineKind;
-use wattle_formats::event::Action;
 use wattle_office::Records as _;
 use wattle_office::plan::utility_bill;
 
@@ -110,9 +109,7 @@ pub(super) fn run(park: &Park, seed: u64) {
     clerk.enter_month(0);
     let (closed, _) = clerk.office.oldest_draft();
     if is_late {
-        clerk.office.submit(Action::ApproveMonth {
-            month: closed.month,
-        });
+        clerk.office.approve(closed.month);
         clerk.office.advance("2026-12-06");
     }
     clerk.mistakes.clear();
@@ -152,9 +149,7 @@ pub(super) fn run(park: &Park, seed: u64) {
         );
     }
     if !is_late {
-        clerk.office.submit(Action::ApproveMonth {
-            month: november.month,
-        });
+        clerk.office.approve(november.month);
     }
     clerk.enter_month(1);
     let (december, _) = clerk.office.oldest_draft();

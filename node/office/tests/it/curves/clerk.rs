@@ -203,7 +203,7 @@ impl<'a> Clerk<'a> {
     /// Approves a month, and waits for its close.
     pub(crate) fn close(&mut self, month: usize) {
         let month = Clerk::month(month);
-        self.office.submit(Action::ApproveMonth { month });
+        self.office.approve(month);
         self.office.advance(&Clerk::time(self.entered + 4 * DAY));
     }
 

@@ -1,5 +1,8 @@
 //! Enters a physical park through a tenant list, reading sheets and forms, and counts questions.
 
+mod events;
+
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use wattle_defaults::park::{MONTH_TERMS, TARIFF, UTC_OFFSET_MINUTES};
@@ -8,7 +11,6 @@ use wattle_formats::event::Action;
 use wattle_formats::record::Record;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::supply::SupplyOffer;
-use wattle_market::point::PointId;
 use wattle_market::settlement::supply::{Sharing, SupplyPrice};
 use wattle_office::Fields;
 use wattle_office::entry::task;
@@ -19,7 +21,8 @@ use wattle_office::upload::{Kind, Parsed, readings};
 use wattle_words::moment::plain_text;
 
 use super::super::office::{Office, accepted, at, price, submitted, uniform, uploaded};
-use super::truth::{self, DAY, Layout, Meter, Park};
+use super::life::{Display, Life, Place};
+use super::truth::{self, DAY, ENDS, Layout, Meter, Park};
 
 const NAMES: [&str; 3] = ["2026-11", "2026-12", "2027-01"];
 const COLUMNS: &str = "participant,building,connection,generation,metering,meter,asset,parent,\
@@ -27,7 +30,11 @@ const COLUMNS: &str = "participant,building,connection,generation,metering,meter
 
 pub(super) struct Clerk<'a> {
     pub(super) park: &'a Park,
+    pub(super) life: &'a Life,
     pub(super) office: Office,
+    displays: BTreeMap<Place, Vec<Display>>,
+    /// The time up to which each listed meter's curve is uploaded.
+    uploaded: BTreeMap<Place, usize>,
     pub(super) keeps_registers: bool,
     pub(super) questions: Vec<String>,
 }
@@ -52,17 +59,24 @@ fn time(interval: usize) -> String {
     plain_text(at("2026-11-01").plus(interval as u64), UTC_OFFSET_MINUTES)
 }
 
+fn asset((site, index): Place) -> String {
+    format!("M{site}{index}")
+}
+
 fn kwh(watt_hours: i64) -> f64 {
     watt_hours as f64 / 1e3
 }
 
 impl<'a> Clerk<'a> {
-    pub(super) fn set_up_park(park: &'a Park, edition: u32) -> Clerk<'a> {
+    pub(super) fn set_up_park(park: &'a Park, life: &'a Life, edition: u32) -> Clerk<'a> {
         let from = at("2026-11-01");
         let mut monthly = MONTH_TERMS;
         let mut clerk = Clerk {
             park,
+            life,
             office: Office::empty(from, edition),
+            displays: BTreeMap::new(),
+            uploaded: BTreeMap::new(),
             keeps_registers: edition >= REGISTER_RULES,
             questions: Vec::new(),
         };
@@ -72,13 +86,10 @@ impl<'a> Clerk<'a> {
         if park.has_reading_day {
             clerk.office.submit(Record::of_reading_day(25));
         }
-        let list = Parsed::of(Kind::Tenants, clerk.list().as_bytes(), UTC_OFFSET_MINUTES);
-        assert!(list.stop.is_none(), "{:?}", list.stop);
-        let reviewed = clerk.office.at_counter(|park, records| {
-            let fields = task::list_fields(&list.rows, park).with("from", "2026-11-01");
-            accepted(task::check(&fields, park, records).unwrap())
-        });
-        clerk.sign(&reviewed);
+        for (place, meter) in clerk.meters() {
+            clerk.displays.insert(place, life.displays(place, meter));
+        }
+        clerk.import_list(0, |site| life.addition(site).is_none());
         let mut sites = park.sites.iter();
         if let Some(host) = sites.position(|it| it.layout == Layout::Host) {
             clerk.agree_contract(host);
@@ -86,8 +97,23 @@ impl<'a> Clerk<'a> {
         clerk
     }
 
-    /// Every meter with its asset number.
-    fn meters(&self) -> impl Iterator<Item = (String, &'a Meter)> + use<'a> {
+    /// Lists some sites, whose billing begins at one time.
+    fn import_list(&mut self, from: usize, is_listed: impl Fn(usize) -> bool) {
+        let file = self.list(&is_listed);
+        let list = Parsed::of(Kind::Tenants, file.as_bytes(), UTC_OFFSET_MINUTES);
+        assert!(list.stop.is_none(), "{:?}", list.stop);
+        let reviewed = self.office.at_counter(|park, records| {
+            let fields = task::list_fields(&list.rows, park).with("from", time(from));
+            accepted(task::check(&fields, park, records).unwrap())
+        });
+        self.sign(&reviewed);
+
+        let listed = self.meters().filter(|(place, _)| is_listed(place.0));
+        self.uploaded.extend(listed.map(|(place, _)| (place, from)));
+    }
+
+    /// Every meter with its place.
+    pub(super) fn meters(&self) -> impl Iterator<Item = (Place, &'a Meter)> + use<'a> {
         let sites = self
             .park
             .sites
@@ -98,11 +124,11 @@ impl<'a> Clerk<'a> {
             meters
                 .iter()
                 .enumerate()
-                .map(move |(index, it)| (format!("M{site}{index}"), it))
+                .map(move |(index, it)| ((site, index), it))
         })
     }
 
-    fn list(&self) -> String {
+    fn list(&self, is_listed: impl Fn(usize) -> bool) -> String {
         let park = self.park;
         let mut points = Vec::new();
         for (index, site) in park.sites.iter().enumerate() {
@@ -127,7 +153,9 @@ impl<'a> Clerk<'a> {
         }
         points.extend(vec![("park-operator,,3MW,,".to_owned(), String::new()); 2]);
         let mut file = format!("\n{COLUMNS}\n");
-        for ((point, parent), (asset, meter)) in points.into_iter().zip(self.meters()) {
+        let rows = points.into_iter().zip(self.meters());
+        for ((point, parent), (place, meter)) in rows.filter(|(_, (place, _))| is_listed(place.0)) {
+            let asset = asset(place);
             let Meter { kind, profile, .. } = meter;
             let mode = if meter.is_hand_read {
                 format!("periodic,{profile}")
@@ -156,11 +184,11 @@ impl<'a> Clerk<'a> {
         })
     }
 
-    /// The investor follows its host, and points are numbered like the sites, from 1.
+    /// The investor follows its host.
     fn agree_contract(&mut self, host: usize) {
         let offer = SupplyOffer {
-            plant: PointId(host as u32 + 2),
-            buyers: vec![(PointId(host as u32 + 1), 1)],
+            plant: self.point((host + 1, 0)),
+            buyers: vec![(self.point((host, 0)), 1)],
             from: at("2026-11-01"),
             until: at("2028-01-01"),
             notice_days: 30,
@@ -181,7 +209,11 @@ impl<'a> Clerk<'a> {
         self.office.sign(reviewed);
     }
 
+    /// Uploads a file of readings, unless it has only its header.
     fn upload(&mut self, file: &str) {
+        if file.lines().count() == 1 {
+            return;
+        }
         let asked = self.office.at_counter(|park, records| {
             let text = format!("\n{file}");
             let mut parsed = Parsed::of(Kind::Readings, text.as_bytes(), UTC_OFFSET_MINUTES);
@@ -200,24 +232,42 @@ impl<'a> Clerk<'a> {
         self.sign(&reviewed);
     }
 
-    /// Enters a month's sheet, curves and utility bill on the day after its end.
-    pub(super) fn enter_month(&mut self, month: usize) {
-        let park = self.park;
-        self.office.advance(&format!("{}-02", NAMES[month + 1]));
-        let mut sheet =
-            "资产编号,抄表时间,总示数(kWh),尖(kWh),峰(kWh),平(kWh),谷(kWh),最大需量(kW)\n"
-                .to_owned();
-        let mut curves = "asset,time,register (kWh)\n".to_owned();
-        for (asset, meter) in self.meters() {
-            let period = meter.period(park, month);
-            let mut registers = [0; 4];
-            for (at, energy) in meter.curve[..period.end].iter().enumerate() {
-                registers[truth::band(at)] += energy;
-                if !meter.is_hand_read && period.contains(&at) {
-                    let total = kwh(registers.iter().sum());
-                    writeln!(curves, "{asset},{},{total:.3}", time(at + 1)).unwrap();
+    /// Uploads the registers that the interval meters have reported up to a time.
+    fn upload_curves(&mut self, until: usize) {
+        let mut file = "asset,time,register (kWh)\n".to_owned();
+        for (place, _) in self.meters().filter(|(_, meter)| !meter.is_hand_read) {
+            let Some(uploaded) = self.uploaded.get_mut(&place) else {
+                continue;
+            };
+            let silences = self.life.silences(place);
+            let asset = asset(place);
+            for at in *uploaded + 1..=until {
+                if !silences.iter().any(|silence| silence.contains(&at)) {
+                    let total = kwh(self.displays[&place][at].total_wh());
+                    writeln!(file, "{asset},{},{total:.3}", time(at)).unwrap();
                 }
             }
+            *uploaded = until.max(*uploaded);
+        }
+        self.upload(&file);
+    }
+
+    /// Uploads a month's round of the hand-read meters.
+    fn upload_sheet(&mut self, month: usize) {
+        let park = self.park;
+        let mut file =
+            "资产编号,抄表时间,总示数(kWh),尖(kWh),峰(kWh),平(kWh),谷(kWh),最大需量(kW)\n"
+                .to_owned();
+        for (place, meter) in self.meters().filter(|(_, meter)| meter.is_hand_read) {
+            let end = meter.period(park, month).end;
+            let is_read = self.uploaded.get(&place).is_some_and(|from| *from < end);
+            let silences = self.life.silences(place);
+            // December's round is complete, so that every estimate meets a reading.
+            if !is_read || month == 0 && silences.iter().any(|silence| silence.contains(&end)) {
+                continue;
+            }
+
+            let display = self.displays[&place][end];
             let cell = |is_shown: bool, value: f64| {
                 if is_shown {
                     value.to_string()
@@ -225,24 +275,30 @@ impl<'a> Clerk<'a> {
                     String::new()
                 }
             };
-            let bands = registers
-                .map(|it| cell(meter.has_registers && park.has_bands, kwh(it)))
-                .join(",");
-            let demand = cell(meter.has_registers, meter.peak_kw(park, month));
-            if meter.is_hand_read {
-                // The versions of the older rules moved each reading to the month's end.
-                let time = if self.keeps_registers {
-                    time(period.end)
-                } else {
-                    format!("{}-01 00:00", NAMES[month + 1])
-                };
-                let total = kwh(registers.iter().sum());
-                writeln!(sheet, "{asset},{time},{total},{bands},{demand}").unwrap();
-            }
+            let has_bands = meter.has_registers && park.has_bands;
+            let bands = display.bands_wh.map(|band| cell(has_bands, kwh(band)));
+            let peak_kw = meter.peak_kw(park, month) / display.ratio as f64;
+            let demand = cell(meter.has_registers, (peak_kw * 1e3).round() / 1e3);
+            // The versions of the older rules moved each reading to the month's end.
+            let time = time(if self.keeps_registers {
+                end
+            } else {
+                ENDS[month + 1]
+            });
+            let total = kwh(display.total_wh());
+            let bands = bands.join(",");
+            writeln!(file, "{},{time},{total},{bands},{demand}", asset(place)).unwrap();
         }
-        for file in [curves, sheet].iter().filter(|it| it.lines().count() > 1) {
-            self.upload(file);
-        }
+        self.upload(&file);
+    }
+
+    /// Enters a month's sheet, curves and utility bill on the day after its end.
+    pub(super) fn enter_month(&mut self, month: usize) {
+        let park = self.park;
+        self.office.advance(&format!("{}-02", NAMES[month + 1]));
+        self.upload_curves(ENDS[month + 1]);
+        self.upload_sheet(month);
+
         let (purchases, [imported, exported]) = park.utility_bill(month);
         let name = NAMES[month];
         let exports = exported * 0.4155;

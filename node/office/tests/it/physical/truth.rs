@@ -9,9 +9,9 @@ use super::super::bills::Random;
 /// November and December.
 pub(super) const MONTHS: usize = 2;
 pub(super) const DAY: usize = 96;
-const ENDS: [usize; MONTHS + 1] = [0, 30 * DAY, 61 * DAY];
+pub(super) const ENDS: [usize; MONTHS + 1] = [0, 30 * DAY, 61 * DAY];
 /// Midnight before the 25th of each month.
-const READING_DAYS: [usize; MONTHS + 1] = [0, 24 * DAY, 54 * DAY];
+pub(super) const READING_DAYS: [usize; MONTHS + 1] = [0, 24 * DAY, 54 * DAY];
 
 /// Sharp peak, peak, flat and valley, in CNY/kWh.
 pub(super) const PRICES: [f64; 4] = [1.12, 0.99, 0.61, 0.34];

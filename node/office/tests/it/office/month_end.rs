@@ -1,0 +1,86 @@
+//! What a clerk opens before an approval: the checklist, the draft with its bills, and the planner.
+
+use wattle_checks::draft;
+use wattle_client::api::{BackupStatus, Draft, Extent};
+use wattle_formats::edition::EDITIONS;
+use wattle_formats::event::Action;
+use wattle_market::interval::LocalMonth;
+use wattle_office::Fields;
+use wattle_office::checklist::Month;
+use wattle_office::plan::documents::BillSource;
+use wattle_office::plan::{approval, derive};
+use wattle_office::records::{reconcile_drafts, status_of};
+use wattle_pages::office::checklist::Checklist;
+use wattle_pages::office::draft::{Drafted, render_with};
+
+use super::Office;
+
+impl Office {
+    /// Opens the pages of every open month, and plans its approval, none of which may panic.
+    /// Returns the draft and each month's approving action.
+    pub(crate) fn open_month_end(&self) -> (Draft, Vec<Action>) {
+        let desk = self.desk();
+        let park = desk.park();
+        let state = self.state();
+        let months = state.clone().into_draft();
+        let reconciled = reconcile_drafts(&desk.books, (state, park), &months.months);
+        let draft = draft::review(state, &months, Extent::default());
+        let drafted = Drafted::Ready(draft.clone());
+
+        let status = status_of(state, None, Extent::default());
+        let derived = derive::due(park, &desk.records());
+        let unsigned = approval::Unsigned::new(&[], &derived);
+        let fields = Fields::default();
+        let mut approvals = Vec::new();
+        for open in &draft.months {
+            let month = open.status.month;
+            let review = approval::Review {
+                reconciliation: reconciled.iter().find(|own| own.month == month),
+                edition: self.ledger().edition(EDITIONS),
+            };
+            let checklist = Checklist {
+                month: Month::select(Some(month), &status, &desk.closed, park),
+                draft: &drafted,
+                alerts: &[],
+                unconfirmed: 0,
+                waiting: 0,
+                key_expires: None,
+                backup: BackupStatus::default(),
+                park,
+            };
+            checklist.render(review.reconciliation, &fields);
+
+            let customers = &desk.customers;
+            render_with(
+                (month, &drafted),
+                (review, unsigned),
+                customers,
+                &fields,
+                park,
+            );
+            for customer in customers {
+                let source = BillSource::select(customer, month, Some(&draft), park);
+                let bill = source.and_then(|source| source.bill(None, park));
+                let _ = bill.map(|bill| (bill.readings(), bill.remarks(), bill.details()));
+            }
+
+            let warnings = approval::problems(open, review, unsigned, park);
+            let mut plan = approval::approve(open, review, &warnings, park).unwrap();
+            approvals.extend(plan.actions.pop());
+        }
+        (draft, approvals)
+    }
+
+    /// The action that approves a month, as its planner gives it after the month's pages.
+    pub(crate) fn planned_approval(&self, month: LocalMonth) -> Action {
+        let (draft, approvals) = self.open_month_end();
+        let mut months = draft.months.iter().zip(approvals);
+        let found = months.find(|(open, _)| open.status.month == month);
+        found.expect("the month is open").1
+    }
+
+    /// Approves a month without giving reasons for its warnings.
+    pub(crate) fn approve(&mut self, month: LocalMonth) {
+        self.submit(self.planned_approval(month));
+    }
+}
