@@ -138,16 +138,39 @@ pub fn argument(text: impl std::fmt::Display) -> String {
     }
 }
 
+/// Any text as one shell argument, in quotes only if it needs them.
+pub fn value(value: impl std::fmt::Display) -> String {
+    let text = value.to_string();
+    if !text.is_empty() && !text.starts_with('=') && text.chars().all(needs_no_quotes) {
+        text
+    } else {
+        argument(text)
+    }
+}
+
+/// A long flag and its value, for commands that users copy. `flag` has no dashes.
+pub fn option(flag: &str, text: impl std::fmt::Display) -> String {
+    let text = text.to_string();
+    // After a space, such a value would be read as another flag.
+    let separator = if text.starts_with('-') { '=' } else { ' ' };
+    format!("--{flag}{separator}{}", value(text))
+}
+
 /// A path as one shell argument, in quotes only if it needs them.
 pub fn path(path: impl AsRef<std::path::Path>) -> String {
     let text = path.as_ref().display().to_string();
-    let is_plain =
-        |it: char| it.is_alphanumeric() || "._-:".contains(it) || std::path::is_separator(it);
-    if text.chars().all(is_plain) {
+    if text.chars().all(needs_no_quotes) {
         text
     } else {
         argument(text.trim_end_matches(std::path::is_separator))
     }
+}
+
+/// Whether no shell gives this character a meaning inside a word.
+pub(crate) fn needs_no_quotes(character: char) -> bool {
+    character.is_alphanumeric()
+        || "._-:=+".contains(character)
+        || std::path::is_separator(character)
 }
 
 /// The Command Prompt knows only double quotes. Text that either shell would expand in those gets
@@ -192,6 +215,29 @@ mod tests {
     fn shell_quoting_keeps_spaces_and_quotes_in_one_argument() {
         assert_eq!(argument("a b"), "'a b'");
         assert_eq!(argument("mill's log; rm"), r"'mill'\''s log; rm'");
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn shell_reads_an_option_as_its_flag_and_its_exact_value() {
+        for text in [
+            "sheet=June",
+            "sheet=六月",
+            "sheet=June $(echo run)",
+            "`echo run`",
+            "mill's \"hall\"; echo run",
+            "#2",
+            "a\\ * ~ !b\n&c",
+            "",
+        ] {
+            let script = format!("printf '[%s]' {}", option("as", text));
+            let shell = std::process::Command::new("sh")
+                .args(["-c", &script])
+                .output();
+            assert_eq!(shell.unwrap().stdout, format!("[--as][{text}]").as_bytes());
+        }
+        assert_eq!(option("as", "sheet=六月"), "--as sheet=六月");
+        assert_eq!(option("reason", "-5 kWh"), "--reason='-5 kWh'");
     }
 
     #[test]

@@ -1,10 +1,12 @@
 //! Text that fits a terminal.
 
 use std::io::{self, Write};
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use unicode_width::UnicodeWidthStr;
 
+use crate::shown::needs_no_quotes;
 use crate::text::printable;
 
 /// The display width of a text in terminal columns. Chinese characters take two.
@@ -105,8 +107,31 @@ pub fn line(writer: &mut dyn Write, text: &str) -> io::Result<()> {
     writeln!(writer, "{}", printable(text))
 }
 
+/// Where a text has the values of long flags, which a line break would change when they are pasted.
+fn flag_values(text: &str) -> Vec<Range<usize>> {
+    let value_after = |(flag, _)| {
+        let name_length =
+            text[flag..].find(|sign: char| !sign.is_ascii_lowercase() && sign != '-')?;
+        let value = text[flag + name_length..].strip_prefix(' ')?;
+        let start = text.len() - value.len();
+
+        let mut is_quoted = false;
+        let mut is_escaped = false;
+        let is_end = |sign: char| {
+            let was_escaped = std::mem::replace(&mut is_escaped, sign == '\\' && !is_quoted);
+            is_quoted ^= sign == '\'' && !was_escaped;
+            !is_quoted && !"'\\".contains(sign) && !needs_no_quotes(sign)
+        };
+        // Chinese after a flag is the sentence's next word.
+        let is_value = value.starts_with(|sign: char| sign.is_ascii());
+        is_value.then(|| start..start + value.find(is_end).unwrap_or(value.len()))
+    };
+    text.match_indices("--").filter_map(value_after).collect()
+}
+
 /// Splits text at the allowed line breaks. Each piece keeps its trailing spaces.
 fn split_at_line_breaks(text: &str) -> Vec<&str> {
+    let values = flag_values(text);
     let mut pieces = Vec::new();
     let mut begin = 0;
     let mut characters = text.char_indices().peekable();
@@ -126,7 +151,10 @@ fn split_at_line_breaks(text: &str) -> Vec<&str> {
                 && !is_mark
                 && character != '（'
                 && *next != ' ';
-        if breaks {
+        let is_in_value = values
+            .iter()
+            .any(|value| value.start < end && end < value.end);
+        if !is_in_value && breaks {
             pieces.push(&text[begin..end]);
             begin = end;
         }
@@ -156,6 +184,15 @@ mod tests {
             "word ".repeat(7).trim()
         );
         assert_eq!(fitted(&message), expected);
+    }
+
+    #[test]
+    fn value_of_a_flag_is_never_broken() {
+        for value in [r"'sheet=mill'\''s own June'", "sheet=六月电费"] {
+            let lines = wrap(&format!("choose with --as {value}, or --yes 接受缺口"), 4);
+            assert!(lines.contains(&format!("{value},")), "{lines:?}");
+            assert_eq!(lines.last().unwrap(), "缺口");
+        }
     }
 
     #[test]
