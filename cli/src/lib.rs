@@ -53,8 +53,18 @@ fn version() -> &'static str {
 /// Runs this process's command line. `version` is what `--version` prints.
 pub fn main(version: &'static str) -> ExitCode {
     VERSION.get_or_init(|| version);
+    abort_on_panic();
     system::exit_on_signals_as_init();
     system::with_large_stack(|| parse_and_run(version))
+}
+
+/// A bug in any thread ends the command, which would otherwise continue without that thread.
+fn abort_on_panic() {
+    let print = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        print(panic);
+        std::process::abort();
+    }));
 }
 
 fn parse_and_run(version: &'static str) -> ExitCode {

@@ -80,6 +80,7 @@ use crate::event_loop::{Handle, SharedClock, View};
 use crate::history::HistoryReader;
 use crate::network::Outbound;
 use crate::notices::Notices;
+use crate::panics::contain;
 use crate::scrub::Scrub;
 use crate::sessions::Sessions;
 use crate::storage::Sums;
@@ -213,10 +214,8 @@ impl Api {
         &self,
         question: impl FnOnce(&View) -> T + Send + 'static,
     ) -> Result<T, Failure> {
-        self.handle
-            .ask(question)
-            .await
-            .map_err(|_| Failure::stopping())
+        let answer = self.handle.ask(|view| contain(|| question(view)));
+        Ok(answer.await.map_err(|_| Failure::stopping())??)
     }
 }
 
@@ -257,7 +256,8 @@ async fn around_handler(
 ) -> Response {
     let began = Instant::now();
     let route = route.as_ref().map_or("none", MatchedPath::as_str);
-    let mut response = admission::limit(&api.admission, request, next).await;
+    let handler = admission::limit(&api.admission, request, next);
+    let mut response = failure::contain_handler(handler).await;
 
     headers::no_store(&mut response);
     headers::staleness(&api, route, &mut response);

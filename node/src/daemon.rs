@@ -19,6 +19,7 @@ use crate::history::{History, HistoryReader};
 use crate::memory;
 use crate::network::{self, NetworkEvent, Outbound};
 use crate::notices::Notices;
+use crate::panics;
 use crate::recorder::Recorder;
 use crate::restore;
 use crate::scrub::{self, PeerHistory, PieceInbox};
@@ -26,7 +27,7 @@ use crate::sessions::Sessions;
 use crate::snapshots::progress::{CatchUpSaver, SavedCatchUp};
 use crate::snapshots::rebuild::rebuild;
 use crate::snapshots::{self, SnapshotFile, Snapshots, StoredSnapshot};
-use crate::storage::{Identity, Storage, StorageError, Sums, contain_sled_panics};
+use crate::storage::{Identity, Storage, StorageError, Sums};
 use crate::upload_parser;
 use crate::watchdog;
 use crate::webhooks::{self, Webhooks};
@@ -137,7 +138,7 @@ pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>
     };
     log::start(log_format);
     wattle_pages::enable_translation();
-    contain_sled_panics();
+    panics::install_hook();
     let result = match arguments.command {
         Command::Run {
             config,
@@ -343,7 +344,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     let asked = tokio::select! {
         () = stop_signal.wait_for_signal() => None,
         result = ended.as_mut() => Some(result),
-        Ok(Some(pair)) = gossip => {
+        Ok(pair) = gossip => {
             // The network stops first, so that this clone acknowledges nothing more.
             let _ = stop.send(true);
             let _watched = watchdog::watch();
@@ -369,11 +370,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     let _ = stop.send(true);
     sums.close();
     let _ = std::fs::remove_file(&ready_file);
-    result.unwrap_or_else(|_| {
-        Err(anyhow!(
-            "the event loop panicked; see the panic message in the log"
-        ))
-    })
+    result.context("the event loop ended without a result")?
 }
 
 /// Opens the store and history, and performs the replica's startup outputs.

@@ -249,6 +249,8 @@ impl EventLoop {
             if let Some(safeguards) = &mut self.safeguards {
                 safeguards.store(&self.replica, !round.stop)?;
             }
+            #[cfg(test)]
+            crate::panics::tests::trip("round");
             self.perform(std::mem::take(&mut round.outputs))?;
             if let Some(saver) = &mut self.catch_up_saver {
                 saver.observe(&mut self.replica, &self.history);

@@ -17,6 +17,7 @@
 //! - [`webhooks`]: delivers alerts to chat groups and other systems
 //! - [`clock`]: park time; `safeguards`: wrong clocks and lost data; `watchdog`: hanging disks
 //! - `clones`: stops one of two processes that run with the same keys
+//! - `panics`: a bug in a reader costs one request, and any other stops the node
 //!
 //! # Example
 //! ```
@@ -70,8 +71,13 @@ mod following;
 mod lock_states;
 mod memory;
 pub mod notices;
+mod panics;
 mod recorder;
 mod safeguards;
 mod watchdog;
+
+// The unit tests share the park of the integration tests, which uses this name.
+#[cfg(test)]
+extern crate self as wattle_node;
 
 pub use wattle_client::clock;

@@ -2,6 +2,9 @@
 
 use std::process::ExitCode;
 
+#[cfg(panic = "abort")]
+compile_error!("wattled must unwind, or a bug in any page would stop the node");
+
 const VERSION: &str = wattle_version::version!();
 
 fn main() -> ExitCode {

@@ -159,11 +159,11 @@ pub(crate) fn describe(hold: Hold) -> &'static str {
     match hold {
         Hold::Gap => {
             "ledger time is on hold because the clock is more than 3 days past the last entry; \
-             correct the clock, or run wattle node confirm-time"
+             correct the clock, or run wattle node confirm-time TIME"
         }
         Hold::MonthClose { .. } => {
             "ledger time is on hold so that no month closes within a day of an outage; wait, or \
-             run wattle node confirm-time"
+             run wattle node confirm-time TIME"
         }
     }
 }

@@ -194,6 +194,8 @@ impl Snapshots {
             .spawn(move || {
                 for job in to_write {
                     let _watched = crate::watchdog::watch();
+                    #[cfg(test)]
+                    crate::panics::tests::trip("snapshot");
                     let result = job(&folder);
                     let failed = result.is_err();
                     if report.send(result).is_err() || failed {

@@ -11,6 +11,7 @@ pub use causes::reduce;
 use tr::tr;
 use wattle_client::api::{Fault, FaultCode, Registry, Status};
 use wattle_market::interval::Timestamp;
+use wattle_words::shown;
 
 use crate::problem::Problem;
 
@@ -212,13 +213,19 @@ fn summary(fault: &Fault) -> String {
         }
         FaultCode::WebhookFailing => tr!("{} cannot deliver alerts to a webhook", machine),
         FaultCode::ConnectionsFull => tr!("the API of {} is near its connection limit", machine),
+        FaultCode::InternalError => tr!(
+            "a bug in Wattle has stopped a request or a calculation on {}",
+            machine
+        ),
         _ => tr!("a newer node reports a fault that this version does not know"),
     }
 }
 
 fn remedy(fault: &Fault) -> String {
     let node = fault.node.map_or(0, |id| id.0);
+    // A subject can come from another node, and must stay one argument when it is pasted.
     let subject = fault.subject.as_deref();
+    let subject_or = |placeholder| shown::value(subject.unwrap_or(placeholder));
     match fault.code {
         // Without a majority, the ledger cannot record a removal.
         FaultCode::NodeUnreachable if fault.consequences.contains(&FaultCode::NoLeader) => tr!(
@@ -283,7 +290,7 @@ fn remedy(fault: &Fault) -> String {
         FaultCode::MarketHalted => "wattle registrar market resume".to_owned(),
         FaultCode::CalendarMissing => tr!(
             "run `wattle registrar calendar {}`, with --file FILE if that year is not built in",
-            subject.unwrap_or("YEAR")
+            subject_or("YEAR")
         ),
         FaultCode::SpotPricesMissing => {
             "wattle registrar spot prices FILE --source TEXT".to_owned()
@@ -294,7 +301,7 @@ fn remedy(fault: &Fault) -> String {
         FaultCode::MetersSilent => tr!(
             "start its gateway, or enter a reading manually: wattle metering read --meter {} \
              --register ENERGY",
-            subject.and_then(|it| it.split(',').next()).unwrap_or("ID")
+            shown::value(subject.and_then(|it| it.split(',').next()).unwrap_or("ID"))
         ),
         FaultCode::MeterFailed => {
             tr!("on the gateway's host, run: wattle meter check --config gateway.toml")
@@ -332,7 +339,7 @@ fn remedy(fault: &Fault) -> String {
         }
         FaultCode::AddressChanged => format!(
             "wattle node certificate --address {node}={}",
-            subject.unwrap_or("HOST:PORT")
+            subject_or("HOST:PORT")
         ),
         FaultCode::KeyExpiring => {
             tr!("invite it again under the same device name: wattle invite --office")
@@ -341,11 +348,15 @@ fn remedy(fault: &Fault) -> String {
         FaultCode::WebhookFailing => tr!(
             "to see the error, run on that machine: sudo -u wattle wattled test-webhook --config \
              /var/lib/wattle/node.toml {}",
-            subject.unwrap_or("NAME")
+            subject_or("NAME")
         ),
         FaultCode::ConnectionsFull => {
             tr!("to find the client that holds them, run on that machine: ss -tn")
         }
+        FaultCode::InternalError => tr!(
+            "the ledger is unharmed; report the lines with \"panicked\" in that node's log to \
+             Wattle's maintainers. The fault clears after a day without another one"
+        ),
         _ => tr!("run wattle doctor on that node"),
     }
 }

@@ -39,6 +39,10 @@ use crate::plan::correction::{self, Archive, Correction, CorrectionPlan};
 use crate::review::{Impact, Trial};
 use crate::{Park, Period, Records};
 
+/// The name of the thread on which a review drafts a copy of the state. Its panic resumes in the
+/// thread that started it.
+pub const TRIAL_THREAD: &str = "trial";
+
 /// Calculations take turns, which bounds a node's memory and CPU use.
 static CALCULATION_LOCK: Mutex<()> = Mutex::new(());
 

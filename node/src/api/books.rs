@@ -92,7 +92,7 @@ pub(super) async fn with_park_history<T: Send + 'static>(
     api: &Api,
     work: impl FnOnce(&mut ParkHistory, &State) -> T + Send + 'static,
 ) -> Result<T, Failure> {
-    let mut cached = Arc::clone(&api.books).lock_owned().await;
+    let mut shared = Arc::clone(&api.books).lock_owned().await;
     let find = |view: &View| {
         let index = &view.index;
         let state = view.ledger().state();
@@ -125,9 +125,12 @@ pub(super) async fn with_park_history<T: Send + 'static>(
                     .flat_map(|leaf| [leaf - 1, leaf]),
             );
         }
-        new.retain(|entry| *entry >= cached.size);
+        new.retain(|entry| *entry >= shared.size);
         new.sort_unstable();
         new.dedup();
+
+        // After a failure, the next request starts from nothing, so that no entry counts twice.
+        let mut cached = std::mem::take(&mut *shared);
         for part in new.chunks(ENTRIES_AT_ONCE) {
             for (index, entry) in part.iter().zip(log.entries(part)?) {
                 if let Entry::Derived { fact, .. } = &entry
@@ -136,13 +139,17 @@ pub(super) async fn with_park_history<T: Send + 'static>(
                     cached.first_entries.insert(event);
                 }
                 cached.books.read_entry(&entry);
+                #[cfg(test)]
+                crate::panics::tests::trip(&format!("entry-{index}"));
                 cached.changes.read(*index, &entry, &ledger);
                 cached.declarations.read(&entry, ledger.state());
                 cached.items = None;
                 cached.size = index + 1;
             }
         }
-        Ok(work(&mut cached, ledger.state()))
+        let result = work(&mut cached, ledger.state());
+        *shared = cached;
+        Ok(result)
     })
     .await
 }

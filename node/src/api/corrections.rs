@@ -20,6 +20,7 @@ use super::query::{Parameters, PathParameter};
 use crate::event_loop::View;
 use crate::index::record_in;
 use crate::lock_states::{LockStates, MonthLock};
+use crate::panics::{contain, contain_future};
 
 /// A state is as large as a snapshot, so only one is prepared at a time.
 static STATE_PERMIT: Semaphore = Semaphore::const_new(1);
@@ -104,32 +105,48 @@ async fn locks(api: &Api) -> Result<Vec<MonthLock>, Failure> {
     .await
 }
 
+/// What one search for missing states leaves for the next.
+struct RebuildProgress {
+    next_attempt: Instant,
+    /// A new lock's state may still be on its way to the disk, so it must be missed twice.
+    missed: Option<MonthLock>,
+}
+
 impl Api {
     /// Rebuilds missing states from the history, for as long as the node runs.
     pub(crate) async fn rebuild_lock_states(self) {
-        let states = LockStates::new(&self.data_dir);
-        let mut next_attempt = Instant::now();
-        // A new lock's state may still be on its way to the disk, so it must be missed twice.
-        let mut missed = None;
-        while let Ok(published) = self.ask(|view| view.history.published()).await {
-            let mut locks = locks(&self).await.unwrap_or_default();
-            locks.retain(|it| it.entry < published);
-
-            let missing = locks.iter().copied().find(|it| !states.has(*it));
-            let previous = std::mem::replace(&mut missed, missing);
-            if let Some(lock) =
-                missing.filter(|_| missing == previous && next_attempt <= Instant::now())
-            {
-                tracing::info!(month = %lock.month, "rebuilding the states of locked months");
-                if let Err(error) = self.rebuild(locks).await {
-                    tracing::warn!(%error, "cannot rebuild the state of a locked month");
-                }
-                if !states.has(lock) {
-                    next_attempt = Instant::now() + RETRY_PERIOD;
-                }
-            }
+        let mut progress = RebuildProgress {
+            next_attempt: Instant::now(),
+            missed: None,
+        };
+        loop {
+            // The next round tries again.
+            let _ = contain_future(self.rebuild_missing_state(&mut progress)).await;
             tokio::time::sleep(CHECK_PERIOD).await;
         }
+    }
+
+    async fn rebuild_missing_state(&self, progress: &mut RebuildProgress) -> Result<(), Failure> {
+        let states = LockStates::new(&self.data_dir);
+        let published = self.ask(|view| view.history.published()).await?;
+        let mut locks = locks(self).await?;
+        locks.retain(|lock| lock.entry < published);
+
+        let missing = locks.iter().copied().find(|lock| !states.has(*lock));
+        let previous = std::mem::replace(&mut progress.missed, missing);
+        let is_due = missing == previous && progress.next_attempt <= Instant::now();
+        let Some(lock) = missing.filter(|_| is_due) else {
+            return Ok(());
+        };
+
+        tracing::info!(month = %lock.month, "rebuilding the states of locked months");
+        if let Err(error) = self.rebuild(locks).await {
+            tracing::warn!(%error, "cannot rebuild the state of a locked month");
+        }
+        if !states.has(lock) {
+            progress.next_attempt = Instant::now() + RETRY_PERIOD;
+        }
+        Ok(())
     }
 
     /// Unlike a blocking task, a detached thread does not delay shutdown.
@@ -139,8 +156,8 @@ impl Api {
         let genesis = self.genesis.clone();
         std::thread::Builder::new()
             .name("lock-state".to_owned())
-            .spawn(move || sender.send(states.rebuild(&locks, &genesis)))?;
-        result.await?
+            .spawn(move || sender.send(contain(|| states.rebuild(&locks, &genesis))))?;
+        result.await??
     }
 }
 

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_checks::draft::{is_available, review};
-use wattle_client::api::{Draft, DraftResponse, Invoice, Position};
+use wattle_client::api::{Draft, DraftResponse, Extent, Invoice, Position};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
 use wattle_market::units::Money;
@@ -27,6 +27,7 @@ use super::extent::extent;
 use super::failure::Failure;
 use super::query::Parameters;
 use crate::event_loop::View;
+use crate::panics::{Bug, contain, contain_future};
 
 /// A request waits this long before it reports that the draft is pending.
 const WAIT: Duration = Duration::from_millis(750);
@@ -36,13 +37,15 @@ const REUSE_FACTOR: u32 = 20;
 const SLOW: Duration = Duration::from_secs(5);
 /// Pages reuse a draft for this much ledger time, unless more than routine events have followed.
 const PAGE_REUSE_MS: u64 = 3_600_000;
+/// A draft that panicked is not tried again for this long, unless the office changes an input.
+const RETRY_PAUSE: Duration = Duration::from_secs(60);
 /// How often the node checks whether a scheduled draft is due.
 const SCHEDULE_PERIOD: Duration = Duration::from_secs(300);
 
 #[derive(Default)]
 pub(super) struct Drafts {
-    /// Held during a calculation.
-    worker: Arc<tokio::sync::Mutex<()>>,
+    /// Held during a calculation. It has the last one's failure, if any.
+    worker: Arc<tokio::sync::Mutex<Option<FailedDraft>>>,
     latest: Mutex<Option<Arc<CachedDraft>>>,
     /// The participants whose pages were opened, most recent first.
     visitors: Mutex<Vec<ParticipantId>>,
@@ -58,6 +61,36 @@ struct CachedDraft {
     /// The next interval of final settlement, which posts what the draft counts as unbilled.
     next_final: Option<DeliveryInterval>,
     reusable_until: Option<Instant>,
+}
+
+/// A calculation that panicked.
+struct FailedDraft {
+    ended: Instant,
+    /// The number of entries that it covered.
+    entries: u64,
+}
+
+impl CachedDraft {
+    fn calculate(
+        state: &wattle_state::State,
+        log: Extent,
+        visitors: &[ParticipantId],
+    ) -> CachedDraft {
+        #[cfg(test)]
+        crate::panics::tests::trip("draft");
+        let start = Instant::now();
+        let (draft, intervals) = Intervals::draft(state, visitors);
+        let reviewed = review(state, &draft, log);
+        let elapsed = start.elapsed();
+
+        CachedDraft {
+            draft: reviewed,
+            months: draft.months.into(),
+            intervals: Arc::new(intervals),
+            next_final: state.runs.course().map(|course| course.next),
+            reusable_until: (elapsed > SLOW).then(|| start + elapsed * REUSE_FACTOR),
+        }
+    }
 }
 
 impl Drafts {
@@ -211,8 +244,12 @@ impl Api {
                     state.billing.first_unlocked(),
                 )
             });
-            let Ok(occasion) = occasion.await else { return };
-            if previous != Some(occasion) && response(&self, None, None, true).await.is_ok() {
+            let Ok(occasion) = occasion.await else {
+                continue;
+            };
+            if previous != Some(occasion)
+                && let Ok(Ok(_)) = contain_future(response(&self, None, None, true)).await
+            {
                 previous = Some(occasion);
             }
         }
@@ -276,37 +313,37 @@ async fn wait_for(
     let deadline = tokio::time::Instant::now() + WAIT;
     while cached().is_none() {
         let turn = tokio::time::timeout_at(deadline, Arc::clone(&api.drafts.worker).lock_owned());
-        let (Ok(turn), None) = (turn.await, cached()) else {
+        let (Ok(mut turn), None) = (turn.await, cached()) else {
             break;
         };
         let copy = api.ask(|view| {
-            (
-                view.ledger().state().clone(),
-                extent(view),
-                next_final(view),
-            )
+            let state = view.ledger().state().clone();
+            (state, extent(view), view.index.office_changed())
         });
-        let (state, log, next_final) = copy.await?;
+        let (state, log, office_changed) = copy.await?;
+
+        turn.take_if(|failed| {
+            failed.ended.elapsed() >= RETRY_PAUSE || failed.entries < office_changed
+        });
+        if turn.is_some() {
+            return Err(Bug.into());
+        }
+
         let drafts = Arc::clone(&api.drafts);
         // Unlike a blocking task, a detached thread does not delay shutdown.
         let thread = std::thread::Builder::new()
             .name("draft".to_owned())
             .spawn(move || {
-                let start = Instant::now();
                 let visitors = drafts.visitors().clone();
-                let (draft, intervals) = Intervals::draft(&state, &visitors);
-                let reviewed = review(&state, &draft, log);
-                let months = draft.months.into();
-                let elapsed = start.elapsed();
-                let reusable_until = (elapsed > SLOW).then(|| start + elapsed * REUSE_FACTOR);
-                *drafts.latest() = Some(Arc::new(CachedDraft {
-                    draft: reviewed,
-                    months,
-                    intervals: Arc::new(intervals),
-                    next_final,
-                    reusable_until,
-                }));
-                drop(turn);
+                match contain(|| CachedDraft::calculate(&state, log, &visitors)) {
+                    Ok(calculated) => *drafts.latest() = Some(Arc::new(calculated)),
+                    Err(Bug) => {
+                        *turn = Some(FailedDraft {
+                            ended: Instant::now(),
+                            entries: log.committed,
+                        });
+                    }
+                }
             });
         thread.map_err(|error| Failure::internal("start a draft", &error))?;
     }

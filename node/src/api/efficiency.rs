@@ -6,7 +6,7 @@ pub(super) mod reminders;
 use super::Api;
 use super::access::Reader;
 use super::extent::extent;
-use super::failure::Failure;
+use super::failure::{Failure, calculate};
 use super::profile::{PricedInterval, measured, requested_point};
 use super::query::Parameters;
 
@@ -111,8 +111,7 @@ pub(super) async fn analyze(
             site.neighbors.push(generation(&profile));
         }
     }
-    let report = tokio::task::spawn_blocking(move || SiteReport::new(site, &inputs, &tests)).await;
-    report.map_err(|error| Failure::internal("analyze the readings", &error))
+    calculate(move || SiteReport::new(site, &inputs, &tests)).await
 }
 
 fn samples(

@@ -1,10 +1,12 @@
 //! Error responses, as problem documents.
 
 use super::{Api, REQUEST_TIMEOUT, pages};
+use crate::panics::{Bug, contain, contain_future};
 use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use futures::FutureExt as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use wattle_client::api::{OVERLOADED, Problem, TLS_ONLY};
@@ -82,6 +84,39 @@ impl Failure {
         let detail = format!("the node cannot {what}; ask the operator to check its log");
         Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", detail)
     }
+}
+
+impl From<Bug> for Failure {
+    fn from(_: Bug) -> Failure {
+        let detail = "a bug in Wattle stopped this request; the node keeps running, and the \
+                      operator finds the details with wattle doctor";
+        Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", detail)
+    }
+}
+
+/// Calculates on a blocking thread, which goes on even if its request is dropped.
+pub(super) async fn calculate<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Failure> {
+    let task = tokio::task::spawn_blocking(|| contain(work));
+    // An uncontained panic aborts, so only a shutdown ends a task early.
+    Ok(task.await.or(Err(Failure::stopping()))??)
+}
+
+/// Starts a reader that goes on even if its request is dropped.
+pub(super) fn detach<T: Send + 'static>(
+    work: impl Future<Output = Result<T, Failure>> + Send + 'static,
+) -> impl Future<Output = Result<T, Failure>> {
+    let task = tokio::spawn(contain_future(work));
+    async { task.await.or(Err(Failure::stopping()))?? }
+}
+
+/// A handler's response, or else the failure that names its panic as a bug.
+pub(super) fn contain_handler(
+    handler: impl Future<Output = Response>,
+) -> impl Future<Output = Response> {
+    contain_future(handler)
+        .map(|handled| handled.unwrap_or_else(|bug| Failure::from(bug).into_response()))
 }
 
 impl From<Rejection> for Failure {

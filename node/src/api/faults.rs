@@ -7,12 +7,12 @@
 mod detect;
 mod monitor;
 
-pub(super) use detect::of_this_node;
 pub(super) use monitor::{PersistentFault, worth_an_alert};
 
 use axum::Json;
 use axum::extract::State;
 use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
 use wattle_checks::fault;
 use wattle_client::api::{Fault, FaultCode, Faults};
 use wattle_client::roster::host;
@@ -21,12 +21,15 @@ use wattle_formats::registration::NodeId;
 use super::access::Reader;
 use super::failure::Failure;
 use super::{Api, backup};
+use crate::panics::contain_future;
 
 /// The state that fault detection and logging keep between checks.
 #[derive(Default)]
 pub(super) struct FaultState {
     detection: detect::DetectorState,
     onsets: monitor::Onsets,
+    /// The result of the last detection that succeeded.
+    latest: watch::Sender<Vec<Fault>>,
 }
 
 /// What only a node itself can know.
@@ -83,8 +86,38 @@ pub(super) async fn of_park(api: &Api) -> Result<Vec<Fault>, Failure> {
     collect(api, backup::AGE_MAX_S).await
 }
 
+/// What this node tells its peers. If detection fails, that is only the bug and what needs none.
+pub(super) async fn health(api: &Api, members: usize) -> Health {
+    match contain_future(detect::of_this_node(api)).await {
+        Ok(Ok(own)) => own.health,
+        _ => Health {
+            faults: Vec::from_iter(detect::internal_error(api)),
+            backup_age_s: backup::status(api).age_s,
+            hears: api.gossip.responsive_peers(members),
+        },
+    }
+}
+
+/// While a bug stops detection, nothing is known to have cleared, so the last faults stay listed.
 async fn collect(api: &Api, backup_age_max_s: u64) -> Result<Vec<Fault>, Failure> {
-    let own = of_this_node(api).await?;
+    let detected = contain_future(detect_all(api, backup_age_max_s)).await;
+    match detected.unwrap_or_else(|bug| Err(bug.into())) {
+        Ok(faults) => {
+            api.faults.latest.send_replace(faults.clone());
+            Ok(faults)
+        }
+        Err(failure) => {
+            let bug = detect::internal_error(api).ok_or(failure)?;
+            let mut faults = api.faults.latest.borrow().clone();
+            faults.retain(|fault| (fault.code, fault.node) != (bug.code, bug.node));
+            faults.push(bug);
+            Ok(faults)
+        }
+    }
+}
+
+async fn detect_all(api: &Api, backup_age_max_s: u64) -> Result<Vec<Fault>, Failure> {
+    let own = detect::of_this_node(api).await?;
     let mut all = api.ask(detect::of_state).await?;
     all.extend(own.of_park);
     let peers = api.gossip.peers();

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
+use std::ops::ControlFlow;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -13,10 +14,13 @@ use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::registration::NodeId;
 
+use super::failure::Failure;
 use super::faults::{self, Health};
 use super::{Api, addresses};
 use crate::clones::{ClonePair, Detector, Precedence, Presence, Relay};
 use crate::event_loop::View;
+use crate::network::Call;
+use crate::panics::contain_future;
 
 const PERIOD: Duration = Duration::from_secs(2);
 /// The period while another process with this node's keys may be running.
@@ -120,68 +124,81 @@ impl Api {
         }
     }
 
-    /// Gossips until the event loop ends, or until the task returns a clone to which this process
-    /// must give way.
+    /// Gossips until the task returns a clone to which this process must give way.
     pub(crate) fn start_gossip(
         &self,
         p2p_listen: SocketAddr,
         api_listen: SocketAddr,
         detector: Detector,
-    ) -> JoinHandle<Option<ClonePair>> {
+    ) -> JoinHandle<ClonePair> {
         self.gossip.listen.get_or_init(|| [p2p_listen, api_listen]);
         tokio::spawn(self.clone().receive_gossip());
         tokio::spawn(self.clone().send_gossip(detector))
     }
 
-    async fn send_gossip(self, mut detector: Detector) -> Option<ClonePair> {
+    async fn send_gossip(self, mut detector: Detector) -> ClonePair {
         let started = Instant::now();
         loop {
-            let (members, removed) = self.ask(addresses::members).await.ok()?;
-            let own = faults::of_this_node(&self).await.ok()?;
-            let book = self.network.addresses();
-            let connected = self.network.connected();
-            let removed = Vec::from_iter(removed.iter().map(|it| it.id));
-            self.track_peers(&members, &removed, &connected);
-            book.maintain(&removed, &connected).await;
-
-            let has_moved = own.health.has(FaultCode::AddressChanged);
-            let current = move |view: &View| precedence(view, has_moved);
-            let address = addresses::of_machine(&self, &members);
-            let presence = detector.presence(
-                self.ask(current).await.ok()?,
-                address.unwrap_or_else(|| "unknown".to_owned()),
-                elapsed_ms(started),
-            );
-            let (addresses, digest) = self.records_to_send(&connected);
-            let message = Message {
-                addresses,
-                address_digest: Some(digest),
-                health: own.health,
-                presence: Some(presence),
-                head: Some((own.status.tree_size, own.status.root)),
-            };
-            let bytes = serde_json::to_vec(&message).expect("gossip is plain JSON");
-            let replies = self.network.gossip().broadcast(connected, &bytes).await;
-
-            let replies = replies
-                .into_iter()
-                .filter_map(|(_, reply)| serde_json::from_slice(&reply?).ok());
-            let replies = replies.collect();
-            let precedence = self.ask(current).await.ok()?;
-            let now_ms = elapsed_ms(started);
-            if let Some(pair) = detector.review(replies, precedence, now_ms) {
-                return Some(pair);
-            }
-            let outranked = detector.outranked(now_ms).cloned();
-            self.gossip.outranked.send_replace(outranked);
-
-            let pause = if detector.is_hurried(now_ms) {
-                HURRIED_PERIOD
-            } else {
-                period(members.len())
+            let pause = match contain_future(self.gossip_round(&mut detector, started)).await {
+                Ok(Ok(ControlFlow::Break(pair))) => return pair,
+                Ok(Ok(ControlFlow::Continue(pause))) => pause,
+                Ok(Err(_)) | Err(_) => PERIOD,
             };
             tokio::time::sleep(pause).await;
         }
+    }
+
+    /// Tells every peer, and returns a clone or else the pause before the next round.
+    async fn gossip_round(
+        &self,
+        detector: &mut Detector,
+        started: Instant,
+    ) -> Result<ControlFlow<ClonePair, Duration>, Failure> {
+        let (members, removed) = self.ask(addresses::members).await?;
+        let health = faults::health(self, members.len()).await;
+        let book = self.network.addresses();
+        let connected = self.network.connected();
+        let removed = Vec::from_iter(removed.iter().map(|member| member.id));
+        self.track_peers(&members, &removed, &connected);
+        book.maintain(&removed, &connected).await;
+
+        let has_moved = health.has(FaultCode::AddressChanged);
+        let current = move |view: &View| precedence(view, has_moved);
+        let address = addresses::of_machine(self, &members);
+        let presence = detector.presence(
+            self.ask(current).await?,
+            address.unwrap_or_else(|| "unknown".to_owned()),
+            elapsed_ms(started),
+        );
+        let head = self.ask(|view| (view.ledger().size(), view.ledger().root()));
+        let (addresses, digest) = self.records_to_send(&connected);
+        let message = Message {
+            addresses,
+            address_digest: Some(digest),
+            health,
+            presence: Some(presence),
+            head: Some(head.await?),
+        };
+        let bytes = serde_json::to_vec(&message).expect("gossip is plain JSON");
+        let replies = self.network.gossip().broadcast(connected, &bytes).await;
+
+        let replies = replies
+            .into_iter()
+            .filter_map(|(_, reply)| serde_json::from_slice(&reply?).ok());
+        let replies = replies.collect();
+        let precedence = self.ask(current).await?;
+        let now_ms = elapsed_ms(started);
+        if let Some(pair) = detector.review(replies, precedence, now_ms) {
+            return Ok(ControlFlow::Break(pair));
+        }
+        let outranked = detector.outranked(now_ms).cloned();
+        self.gossip.outranked.send_replace(outranked);
+
+        Ok(ControlFlow::Continue(if detector.is_hurried(now_ms) {
+            HURRIED_PERIOD
+        } else {
+            period(members.len())
+        }))
     }
 
     /// The address records unless these peers all have them, and their digest. They would be a
@@ -227,39 +244,49 @@ impl Api {
     async fn receive_gossip(self) {
         let started = Instant::now();
         let mut relay = Relay::default();
-        while let Some(call) = self.network.gossip().next().await
-            && let Ok((members, _)) = self.ask(addresses::members).await
-        {
-            let from = call.from;
-            let bytes = Some(&call.bytes).filter(|it| it.len() <= MESSAGE_BYTES_MAX);
-            let Some(message) = bytes.and_then(|it| serde_json::from_slice::<Message>(it).ok())
-            else {
-                self.network.gossip().respond(call, Vec::new());
-                continue;
-            };
-
-            let connected = self.network.connected();
-            let book = self.network.addresses();
-            book.learn(from, &message.addresses, &members, &connected);
-            let peer = Peer {
-                health: message.health,
-                seen: Instant::now(),
-                heard: Some(Instant::now()),
-                address_digest: message.address_digest,
-            };
-            self.gossip.peers().insert(from, peer);
-
-            let others = message
-                .presence
-                .map(|it| relay.exchange(from, it, elapsed_ms(started)));
-            let reply = serde_json::to_vec(&others.unwrap_or_default());
-            let reply = reply.expect("presences are plain JSON");
-            self.network.gossip().respond(call, reply);
-
-            if let Some((size, root)) = message.head {
-                self.compare_ledger(from, size, root).await;
-            }
+        while let Some(call) = self.network.gossip().next().await {
+            // The peer repeats its message in its next round.
+            let _ = contain_future(self.answer_gossip(call, &mut relay, started)).await;
         }
+    }
+
+    async fn answer_gossip(
+        &self,
+        call: Call,
+        relay: &mut Relay,
+        started: Instant,
+    ) -> Result<(), Failure> {
+        let (members, _) = self.ask(addresses::members).await?;
+        let from = call.from;
+        let bytes = Some(&call.bytes).filter(|bytes| bytes.len() <= MESSAGE_BYTES_MAX);
+        let Some(message) = bytes.and_then(|bytes| serde_json::from_slice::<Message>(bytes).ok())
+        else {
+            self.network.gossip().respond(call, Vec::new());
+            return Ok(());
+        };
+
+        let connected = self.network.connected();
+        let book = self.network.addresses();
+        book.learn(from, &message.addresses, &members, &connected);
+        let peer = Peer {
+            health: message.health,
+            seen: Instant::now(),
+            heard: Some(Instant::now()),
+            address_digest: message.address_digest,
+        };
+        self.gossip.peers().insert(from, peer);
+
+        let others = message
+            .presence
+            .map(|presence| relay.exchange(from, presence, elapsed_ms(started)));
+        let reply = serde_json::to_vec(&others.unwrap_or_default());
+        let reply = reply.expect("presences are plain JSON");
+        self.network.gossip().respond(call, reply);
+
+        if let Some((size, root)) = message.head {
+            self.compare_ledger(from, size, root).await;
+        }
+        Ok(())
     }
 
     /// Of two ledgers, the node with the longer one compares them, and the other hears its fault.

@@ -10,13 +10,14 @@ use super::access::Reader;
 use super::books::restatements_of;
 use super::draft::{self, Intervals};
 use super::extent::extent;
-use super::failure::Failure;
+use super::failure::{Failure, detach};
 use super::history::{ENTRIES_AT_ONCE, Log, indexed};
 use super::private::participant;
 use super::query::Parameters;
 use super::reconciliation::accounts;
 use crate::event_loop::View;
 use crate::index::LeafCursor;
+use crate::panics::contain_future;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use serde::{Deserialize, Serialize};
@@ -136,7 +137,7 @@ pub(super) async fn green(
     let (reached, progress) = watch::channel(known.month_before_first());
     let mut unfinished = answer.clone();
     // The task outlives a request that gives up, so the next request finds its result.
-    let task = tokio::spawn(async move {
+    let task = detach(async move {
         let (month, range) = month_of(&api, &known, wanted, &reached).await?;
         answer.reached = answer.month;
         fill(&mut answer, &known, month, range);
@@ -151,7 +152,7 @@ pub(super) async fn green(
         Ok(Json(answer))
     });
     match tokio::time::timeout(CALCULATION_WAIT, task).await {
-        Ok(finished) => finished.map_err(|_| Failure::stopping())?,
+        Ok(finished) => finished,
         Err(_) => {
             unfinished.reached = *progress.borrow();
             Ok(Json(unfinished))
@@ -169,7 +170,7 @@ pub(super) async fn months_of_year(
     let traced = async {
         let mut cached = Arc::clone(&api.green.years).lock_owned().await;
         let api = api.clone();
-        let task = tokio::spawn(async move {
+        let task = detach(async move {
             if draft::request_readings(&api).await? {
                 return Ok(cached.months.get(&year).cloned());
             }
@@ -183,7 +184,7 @@ pub(super) async fn months_of_year(
             }
             Ok(cached.months.get(&year).cloned())
         });
-        task.await.map_err(|_| Failure::stopping())?
+        task.await
     };
     tokio::time::timeout(wait, traced).await.unwrap_or(Ok(None))
 }
@@ -194,9 +195,9 @@ pub(super) async fn closed_month(
     first: DeliveryInterval,
 ) -> Result<Option<TracedMonth>, Failure> {
     let api = api.clone();
-    let task = tokio::spawn(async move { traced(&api, &known(&api).await?, first).await });
+    let task = detach(async move { traced(&api, &known(&api).await?, first).await });
     match tokio::time::timeout(CALCULATION_WAIT, task).await {
-        Ok(finished) => finished.map_err(|_| Failure::stopping())?.map(Some),
+        Ok(finished) => finished.map(Some),
         Err(_) => Ok(None),
     }
 }
@@ -255,11 +256,13 @@ fn divide(month: &mut GreenMonth, accounts: &Accounts) -> Option<()> {
 pub(crate) async fn refresh_green(api: Api) {
     loop {
         tokio::time::sleep(REFRESH).await;
-        if let Ok(known) = known(&api).await {
+        let round = async {
+            let known = known(&api).await?;
             let (reached, _) = watch::channel(known.month_before_first());
-            // A request repeats the calculation and reports the failure.
-            let _ = month_of(&api, &known, known.settled.minus(1), &reached).await;
-        }
+            month_of(&api, &known, known.settled.minus(1), &reached).await
+        };
+        // A request repeats the calculation and reports the failure.
+        let _ = contain_future(round).await;
     }
 }
 

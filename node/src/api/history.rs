@@ -13,7 +13,7 @@ use wattle_formats::entry::Entry;
 use wattle_formats::log::tiles::{TILE_WIDTH, parse_bundle};
 
 use super::Api;
-use super::failure::Failure;
+use super::failure::{Failure, calculate};
 use crate::event_loop::View;
 use crate::history::HistoryReader;
 use crate::index::Offsets;
@@ -77,11 +77,11 @@ async fn blocking<T: Send + 'static>(
     permit: OwnedSemaphorePermit,
     work: impl FnOnce() -> Result<T, Failure> + Send + 'static,
 ) -> Result<T, Failure> {
-    let task = tokio::task::spawn_blocking(move || {
+    calculate(move || {
         let _permit = permit;
         work()
-    });
-    task.await.map_err(|_| Failure::stopping())?
+    })
+    .await?
 }
 
 /// The ledger's entries at one moment.

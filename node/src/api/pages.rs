@@ -24,7 +24,7 @@ pub(super) use session::ticket;
 
 use super::Api;
 use super::access::{AuthenticatedReader, Reader};
-use super::failure::Failure;
+use super::failure::{Failure, contain_handler};
 use super::query::PathParameter;
 use crate::event_loop;
 use axum::Router;
@@ -160,7 +160,7 @@ async fn html_errors(State(api): State<Api>, request: Request, next: Next) -> Re
     let (mut parts, body) = request.into_parts();
     let Ok(asked) = PageContext::from_request_parts(&mut parts, &api).await;
     parts.extensions.insert(asked.clone());
-    let mut response = next.run(Request::from_parts(parts, body)).await;
+    let mut response = contain_handler(next.run(Request::from_parts(parts, body))).await;
     let is_problem = response
         .headers()
         .get(header::CONTENT_TYPE)

@@ -164,6 +164,8 @@ pub(super) fn shared_registry(api: &Api, view: &View) -> Arc<Registry> {
 }
 
 fn build(api: &Api, view: &View) -> Registry {
+    #[cfg(test)]
+    crate::panics::tests::trip("query");
     let records = view.index.public_records();
     let mut registry = records::registry_of(view.ledger(), records, extent(view));
     registry.display_name.clone_from(&api.display_name);

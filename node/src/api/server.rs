@@ -2,6 +2,7 @@
 
 use super::failure;
 use super::traffic::{ConnectionGuard, Traffic};
+use crate::panics::contain_future;
 use crate::tls::Tls;
 use axum::Router;
 use hyper::server::conn::http1;
@@ -59,7 +60,9 @@ pub async fn serve(
                     let router = router.clone();
                     let stop = stop.clone();
                     let place = (place, traffic.connect());
-                    tokio::spawn(connection(stream, router, tls.clone(), stop, place));
+                    // A streamed body is produced here, after its handler has returned.
+                    let served = connection(stream, router, tls.clone(), stop, place);
+                    tokio::spawn(contain_future(served));
                 }
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection");

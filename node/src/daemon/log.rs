@@ -23,9 +23,6 @@ pub(super) fn start(format: LogFormat) {
     let _ = match format {
         LogFormat::Text => subscriber.with_ansi(stderr().is_terminal()).try_init(),
         LogFormat::Json => {
-            std::panic::set_hook(Box::new(|panic| {
-                tracing::error!(panic = %panic, "a node task panicked");
-            }));
             let subscriber = subscriber.json().flatten_event(true);
             subscriber.with_current_span(false).try_init()
         }

@@ -129,8 +129,8 @@ fn mark(folder: &Path) -> PathBuf {
     folder.join("open")
 }
 
-/// Keeps a panic in a sled thread from ending the node. The program aborts on panic, so the hook
-/// parks that thread forever instead of returning.
+/// Keeps a panic in a sled thread from ending the node. The hook parks that thread forever, so
+/// that neither sled's destructors nor an abort follow.
 pub fn contain_sled_panics() {
     let usual = panic::take_hook();
     panic::set_hook(Box::new(move |panic| {

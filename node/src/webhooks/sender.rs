@@ -12,6 +12,7 @@ use super::limits::{BATCH_MAX, CHAT_SPACING, PAUSE_MAX, RETRY_MAX, RETRY_MIN};
 use super::message::{Cause, Failure, Message};
 use super::record::Record;
 use super::{Scan, Webhook, Webhooks};
+use crate::panics::contain;
 
 /// Decides what to send next and when, from the results so far.
 pub(super) struct Retry {
@@ -137,9 +138,15 @@ async fn deliver(
     if alerts.is_empty() {
         return Duration::ZERO;
     }
-    let message = Message::fill(webhook, &all.origin, &mut alerts);
     let name = webhook.name.as_str();
-    let failure = post(message, Arc::clone(webhook)).await.err();
+    let failure = match contain(|| Message::fill(webhook, &all.origin, &mut alerts)) {
+        Ok(message) => post(message, Arc::clone(webhook)).await.err(),
+        // Like a text that the chat rejects, the alert is then singled out and deferred.
+        Err(bug) => Some(Failure {
+            cause: Cause::Content,
+            reason: bug.to_string(),
+        }),
+    };
     let result = match &failure {
         None => {
             all.leases

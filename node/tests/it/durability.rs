@@ -1,4 +1,5 @@
-use crate::park::{Node, Park, check_fatal, participant, submit, wattled};
+use crate::park::{Node, Park, participant, submit, wattled};
+use crate::program::check_fatal;
 use std::fs;
 use std::io::Write as _;
 use std::process::{Command, Stdio};

@@ -1,6 +1,7 @@
 //! Membership changes in a park of real processes.
 
-use crate::park::{Node, Park, check_fatal, free_port, participant, submit, wait_for};
+use crate::park::{Node, Park, free_port, participant, submit, wait_for};
+use crate::program::check_fatal;
 use std::fs;
 use std::path::PathBuf;
 use wattle_client::api::Status;

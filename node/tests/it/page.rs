@@ -21,7 +21,7 @@ Optional parameters are marked `?`. Any request can also return a
 | 400 | the request is malformed |
 | 401 | the request signature is missing or invalid |
 | 408 | the request timed out after 30 seconds; try again |
-| 500 | the node cannot read its data; see its log |
+| 500 | the node cannot read its data, or a bug stopped the request; see its log |
 | 503 | the node is shutting down; try another node |
 ";
 

@@ -4,7 +4,7 @@ use rustix::process::Signal;
 use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus};
 use tempfile::TempDir;
 use wattle_client::api::{EventOutcome, Ready, Status};
 use wattle_client::{Author, Client, Credentials, Outcome, Trust};
@@ -22,8 +22,8 @@ use wattle_node::config::{RaftSettings, RawConfig, RawPeer};
 use wattle_node::process::{self, Process};
 use wattle_node::{ports, setup};
 
-pub(crate) use crate::patience::PATIENCE;
-use crate::wording;
+pub(crate) use super::patience::PATIENCE;
+pub(crate) use super::program::wattled;
 
 /// 2027-01-15 16:00 in Shanghai.
 pub const FIRST: DeliveryInterval = DeliveryInterval(2_000_000);
@@ -221,26 +221,9 @@ fn configs(nodes: u64, clock: ClockSettings) -> Vec<RawConfig> {
     (1..=nodes).map(config).collect()
 }
 
-/// Compares the error that ended a node with its snapshot, without the log before it.
-#[track_caller]
-pub fn check_fatal(stderr: &str, values: &str) {
-    let (_, error) = stderr.rsplit_once("wattled: ").expect(stderr);
-    wording::check_with(error, values);
-}
-
 /// A port that nothing listens on at the moment, and that no other test of this process has.
 pub fn free_port() -> u16 {
     ports::free_port().expect("a port is free")
-}
-
-pub fn wattled(config: &Path) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_wattled"));
-    command
-        .args(["run", "--config"])
-        .arg(config)
-        .env("WATTLE_LOG", "info,libp2p=warn");
-    command.stdin(Stdio::null()).stdout(Stdio::null());
-    command
 }
 
 impl Node {

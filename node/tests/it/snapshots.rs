@@ -1,6 +1,7 @@
 //! Snapshots on real disks, and catching up after the Raft log was compacted.
 
-use crate::park::{Node, Park, check_fatal, participant, submit, wait_for};
+use crate::park::{Node, Park, participant, submit, wait_for};
+use crate::program::check_fatal;
 use crate::wording;
 use std::fs;
 use std::path::PathBuf;

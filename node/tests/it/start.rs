@@ -1,4 +1,5 @@
-use crate::park::{Park, check_fatal, free_port, wait_for, wattled};
+use crate::park::{Park, free_port, wait_for, wattled};
+use crate::program::check_fatal;
 use crate::wording;
 use std::fs;
 use std::net::TcpListener;

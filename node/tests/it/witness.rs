@@ -1,7 +1,8 @@
 //! Witnesses of a park, and parks that record each other's checkpoints.
 
 use crate::closed_port;
-use crate::park::{Node, Park, check_fatal, free_port, participant, submit, wait_for};
+use crate::park::{Node, Park, free_port, participant, submit, wait_for};
+use crate::program::check_fatal;
 use crate::tls::{certify, with_tls};
 use crate::wording;
 use std::net::SocketAddr;

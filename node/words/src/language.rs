@@ -92,10 +92,16 @@ pub fn set_language(language: Language) {
 
 /// Runs `work` with this thread's language set to `language`, as a server does for each request.
 pub fn within<T>(language: Language, work: impl FnOnce() -> T) -> T {
-    let before = THREAD_LANGUAGE.replace(Some(language));
-    let done = work();
-    THREAD_LANGUAGE.set(before);
-    done
+    /// The thread serves further requests after a panic too.
+    struct Restore(Option<Language>);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            THREAD_LANGUAGE.set(self.0);
+        }
+    }
+
+    let _restore = Restore(THREAD_LANGUAGE.replace(Some(language)));
+    work()
 }
 
 /// Translates a fixed message, or returns it unchanged if the catalog does not have it.

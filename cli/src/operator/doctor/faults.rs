@@ -268,7 +268,7 @@ fn is_warning(code: FaultCode) -> bool {
 
 fn check_of(code: FaultCode) -> &'static str {
     match code {
-        FaultCode::ConnectionsFull => ANSWERS,
+        FaultCode::ConnectionsFull | FaultCode::InternalError => ANSWERS,
         FaultCode::ClockSkew => CLOCKS,
         FaultCode::TimeHeld
         | FaultCode::CloseHeld

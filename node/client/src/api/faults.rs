@@ -25,7 +25,7 @@ pub struct Fault {
     /// The node concerned, if any.
     pub node: Option<NodeId>,
     /// The destination, address, date or device concerned. Only the office gets that of a backup,
-    /// a browser or a new address.
+    /// a browser, a new address or a bug.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subject: Option<String>,
     /// The last error and its remedy. Only the office gets them.
@@ -122,6 +122,9 @@ pub enum FaultCode {
     /// Two nodes have committed different entries at the same position. The subject is the second
     /// node. Either may have the ledger that should be kept.
     LedgerForked,
+    /// A bug has stopped a request or a background calculation within the last day. The subject is
+    /// its source line. The node keeps running.
+    InternalError,
     /// A fault that only a newer version knows.
     #[serde(other)]
     Other,
@@ -182,6 +185,7 @@ impl FaultCode {
                 | Self::AddressChanged
                 | Self::KeyExpiring
                 | Self::WebhookFailing
+                | Self::InternalError
                 | Self::Other
         )
     }

@@ -151,7 +151,10 @@ impl<'a> Drafting<'a> {
         }
 
         std::thread::scope(|scope| {
-            let old = scope.spawn(|| before.clone().into_draft().months);
+            let old = std::thread::Builder::new()
+                .name(super::TRIAL_THREAD.to_owned())
+                .spawn_scoped(scope, || before.clone().into_draft().months)
+                .expect("the system starts another thread");
             let new = settled(after);
             let old = old
                 .join()

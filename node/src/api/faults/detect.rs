@@ -15,13 +15,14 @@ use wattle_state::State;
 
 use super::Health;
 use crate::api::disk::free_bytes;
-use crate::api::failure::Failure;
+use crate::api::failure::{Failure, calculate};
 use crate::api::gossip::Link;
 use crate::api::park::status_of;
 use crate::api::registry::shared_registry;
 use crate::api::server::CONNECTIONS_MAX;
 use crate::api::{Api, addresses, backup};
 use crate::event_loop::View;
+use crate::panics;
 
 const KEY_NOTICE_MS: u64 = 14 * 24 * 3_600_000;
 /// An election, and collecting signatures again after a restart, take less than this.
@@ -43,21 +44,23 @@ struct SettingsFaults {
 }
 
 /// This node's own findings.
-pub(in crate::api) struct Detection {
+pub(super) struct Detection {
     /// What it tells its peers.
-    pub(in crate::api) health: Health,
+    pub(super) health: Health,
     /// What every node detects for itself, and so is not gossiped.
     pub(super) of_park: Vec<Fault>,
     pub(super) answering: Vec<NodeId>,
     /// The members that no node hears.
     pub(super) missing: Vec<NodeId>,
-    pub(in crate::api) status: Status,
+    pub(super) status: Status,
 }
 
 /// Checks this node, and publishes its addresses on the way.
-pub(in crate::api) async fn of_this_node(api: &Api) -> Result<Detection, Failure> {
+pub(super) async fn of_this_node(api: &Api) -> Result<Detection, Failure> {
     let shared = api.clone();
     let asked = api.ask(move |view| {
+        #[cfg(test)]
+        crate::panics::tests::trip("detector");
         let status = status_of(&shared, view);
         let mut of_park = detect::of_ledger(&status);
         of_park.extend(of_settings(&shared, view, &status));
@@ -70,7 +73,7 @@ pub(in crate::api) async fn of_this_node(api: &Api) -> Result<Detection, Failure
     });
     let (mut status, mut of_park, is_skewed, members) = asked.await?;
     let api = api.clone();
-    let checked = tokio::task::spawn_blocking(move || {
+    let checked = calculate(move || {
         status.disk_free_bytes = free_bytes(&api);
         // Certificates are judged by the clock that the node follows.
         let now = wall_ms().saturating_add_signed(-status.clock_step_ms.unwrap_or(0));
@@ -108,7 +111,13 @@ pub(in crate::api) async fn of_this_node(api: &Api) -> Result<Detection, Failure
             status,
         }
     });
-    checked.await.map_err(|_| Failure::stopping())
+    checked.await
+}
+
+/// The fault of a recent contained panic.
+pub(super) fn internal_error(api: &Api) -> Option<Fault> {
+    let line = panics::recent_source_line(Instant::now())?;
+    Some(Fault::new(FaultCode::InternalError, Some(api.node)).about(line))
 }
 
 impl DetectorState {
@@ -139,6 +148,7 @@ fn of_machine(api: &Api, members: &[NodeRecord]) -> Vec<Fault> {
     let single = [
         addresses::publish(api, members).map(|it| fault(FaultCode::AddressChanged).about(it)),
         clone(api, members),
+        internal_error(api),
         (api.scrub.first_damaged()).map(|it| fault(FaultCode::HistoryDamaged).about(it)),
         when(api.scrub.is_index_damaged(), FaultCode::IndexDamaged),
         when(is_crowded, FaultCode::ConnectionsFull),

@@ -14,6 +14,7 @@ use wattle_market::interval::Timestamp;
 use super::{collect, of_park};
 use crate::api::failure::Failure;
 use crate::api::{Api, backup};
+use crate::panics::contain_future;
 
 const PERIOD: Duration = Duration::from_secs(2);
 /// Nodes that merely start one after another are not logged as a fault.
@@ -52,14 +53,20 @@ impl Onsets {
 }
 
 impl Api {
-    /// Logs each fault and its end, until the event loop ends.
+    /// Logs each fault and its end, for as long as the node runs.
     pub(crate) async fn monitor_faults(self) {
-        while let Ok(faults) = of_park(&self).await
-            && let Ok(time) = self.ask(|view| view.ledger().state().clock().time).await
-        {
-            self.record_faults(&faults, time);
+        loop {
+            // The next round tries again.
+            let _ = contain_future(self.update_faults()).await;
             tokio::time::sleep(PERIOD).await;
         }
+    }
+
+    async fn update_faults(&self) -> Result<(), Failure> {
+        let faults = of_park(self).await?;
+        let time = self.ask(|view| view.ledger().state().clock().time).await?;
+        self.record_faults(&faults, time);
+        Ok(())
     }
 
     fn record_faults(&self, faults: &[Fault], ledger_time: Timestamp) {

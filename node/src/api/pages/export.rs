@@ -18,6 +18,7 @@ use crate::api::Api;
 use crate::api::access::Reader;
 use crate::api::failure::Failure;
 use crate::history::HistoryReader;
+use crate::panics::contain;
 
 /// Compression takes a core, so further downloads wait until their request times out.
 static DOWNLOADS: Semaphore = Semaphore::const_new(2);
@@ -80,7 +81,9 @@ fn stream(
     let (sender, mut receiver) = mpsc::channel(CHUNKS_MAX);
     tokio::task::spawn_blocking(move || {
         let out = BufWriter::with_capacity(CHUNK_BYTES, Chunks(sender.clone()));
-        if let Some(error) = write(&sealed, out).err().filter(|_| !sender.is_closed()) {
+        let written =
+            contain(|| write(&sealed, out)).unwrap_or_else(|bug| Err(io::Error::other(bug)));
+        if let Some(error) = written.err().filter(|_| !sender.is_closed()) {
             tracing::warn!(%error, "a download of the ledger failed");
             // This aborts the response, so the browser does not keep an incomplete file.
             let _ = sender.blocking_send(Err(error));

@@ -11,6 +11,7 @@ use super::today::Today;
 use super::{PageContext, flow, render_page};
 use crate::clock::wall_ms;
 use crate::event_loop::{self, View};
+use crate::panics::contain_future;
 use axum::extract::{RawQuery, State};
 use axum::http::StatusCode;
 use axum::response::sse::{Event, KeepAlive, Sse};
@@ -117,7 +118,16 @@ impl Live {
         if let Some((_, shown)) = kept.shown.as_ref().filter(is_new) {
             return Ok(Arc::clone(shown));
         }
-        let known = kept.registry.take();
+
+        let refreshed = contain_future(kept.refresh(api)).await;
+        // Half-updated totals would count an interval twice.
+        refreshed.inspect_err(|_| *kept = LiveCache::default())?
+    }
+}
+
+impl LiveCache {
+    async fn refresh(&mut self, api: &Api) -> Result<Arc<ParkView>, Failure> {
+        let known = self.registry.take();
         let known = known.filter(|(at, _)| at.elapsed() < REGISTRY_EVERY);
         let registry = match known {
             Some(known) => known,
@@ -134,9 +144,9 @@ impl Live {
                 (Instant::now(), Arc::new(made))
             }
         };
-        let shown = Arc::new(build_view(api, &registry.1, &mut kept).await?);
-        kept.registry = Some(registry);
-        kept.shown = Some((Instant::now(), Arc::clone(&shown)));
+        let shown = Arc::new(build_view(api, &registry.1, self).await?);
+        self.registry = Some(registry);
+        self.shown = Some((Instant::now(), Arc::clone(&shown)));
         Ok(shown)
     }
 }
@@ -256,6 +266,8 @@ pub(super) async fn page(
     asked: PageContext,
     RawQuery(query): RawQuery,
 ) -> Result<Response, Failure> {
+    #[cfg(test)]
+    crate::panics::tests::trip("page");
     let shown = api.live.get_or_refresh(&api).await?;
     let audience = match asked.viewer {
         Viewer::Tenant(_) => Audience::Tenants,

@@ -30,7 +30,7 @@ use wattle_words::language::within;
 
 use super::Page;
 use crate::api::access::{AuthenticatedReader, Reader};
-use crate::api::failure::{Deadline, Failure};
+use crate::api::failure::{Deadline, Failure, calculate};
 use crate::api::pages::{asked::PageContext, render_page};
 use crate::api::{
     Api, billing, changes, corrections, declarations, draft, months, reconciliation, registry,
@@ -249,9 +249,7 @@ impl OfficeContext {
         self.deadline.lift();
         self.drafted = draft::months_at(&self.api, self.ledger.size());
 
-        let task = tokio::task::spawn_blocking(move || within(self.asked.language, || work(&self)));
-        task.await
-            .map_err(|error| Failure::internal("render an office page", &error))?
+        calculate(move || within(self.asked.language, || work(&self))).await?
     }
 
     /// Renders a page, unless its subject does not exist.
