@@ -20,7 +20,8 @@ pub enum Error {
         reason: String,
     },
     /// The object with this key is not what was stored.
-    #[error("{}", tr!("stored file {0} is missing or damaged; restore it from a backup, or run: wattle region sync --rebuild", _0))]
+    #[error("{}", tr!("stored file {0} is missing or damaged; restore it from a backup, or run: wattle region \
+         sync --rebuild --roster FILE --store LOCATION", _0))]
     Damaged(String),
     /// The manifest with this key cannot be parsed.
     #[error("{}", tr!("{0} is damaged or was written by a newer version; restore it from a backup, or upgrade Wattle", _0))]

@@ -143,7 +143,8 @@ impl Published {
             ));
         }
         lines.push(tr!(
-            "Double claims: {0}. Leads: {1}. Details: wattle region claims",
+            "Double claims: {0}. Leads: {1}. Details: wattle region claims --roster FILE --store \
+             LOCATION",
             self.claims,
             self.leads
         ));

@@ -89,7 +89,8 @@ impl Survey {
         let mut damaged: Vec<Error> = damaged.into_iter().flatten().collect();
         if parks.iter().all(|park| park.checked.is_none()) {
             return Err(damaged.pop().unwrap_or(Error::Input(tr!(
-                "the store has none of the roster's parks; check --store, or run: wattle region sync"
+                "the store has none of the roster's parks; check --store, or run: wattle region \
+                 sync --roster FILE --store LOCATION"
             ))));
         }
         mark_duplicates(&mut parks);

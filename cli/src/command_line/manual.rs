@@ -170,35 +170,45 @@ fn printed_texts() -> Vec<String> {
     texts
 }
 
-/// What is wrong with the command that follows the program's name in a sentence.
-fn fault_of(sentence: &str, root: &clap::Command) -> Option<String> {
+/// The command that follows the program's name in a sentence.
+fn command_in(sentence: &str) -> &str {
     let is_end = |it: char| ",;()`\n".contains(it) || !it.is_ascii() && it != '…';
-    let line = sentence.split(is_end).next()?.split(". ").next()?;
+    let line = sentence.split(is_end).next().unwrap();
+    line.split(". ").next().unwrap()
+}
+
+/// What is wrong with a printed command. One that the reader is told to run must be complete.
+fn fault_of(sentence: &str, is_instruction: bool, root: &clap::Command) -> Option<String> {
+    let line = command_in(sentence);
     if let Some(syntax) = [" '", "&&", " > "].iter().find(|it| line.contains(**it)) {
         return Some(format!("{syntax} fails in a Windows shell"));
     }
 
     let mut command = root;
     let mut path = Vec::new();
-    let mut words = line
-        .split_whitespace()
-        .map(|it| {
-            it.split('{')
-                .next()
-                .unwrap_or(it)
-                .trim_end_matches(['.', ':'])
-        })
-        .skip_while(|it| *it == "help");
-    while let Some(word) = words.next() {
+    let mut given = Vec::new();
+    // A text that is inserted or appended may be any number of arguments.
+    let mut is_open_ended = line.starts_with("help ") || line == sentence && line.ends_with(' ');
+    let mut words = line.split_whitespace().skip_while(|it| *it == "help");
+    while let Some(whole) = words.next() {
+        let word = whole
+            .split('{')
+            .next()
+            .unwrap()
+            .trim_end_matches(['.', ':']);
         if let Some(flag) = word.strip_prefix("--").and_then(|it| it.split('=').next()) {
             let is_named = |it: &&clap::Arg| {
                 it.get_long() == Some(flag)
                     || it.get_all_aliases().unwrap_or_default().contains(&flag)
             };
-            match command.get_arguments().find(is_named) {
-                Some(known) if known.get_action().takes_values() => drop(words.next()),
+            let known = command.get_arguments().find(is_named);
+            given.extend(known.map(clap::Arg::get_id));
+            match known {
+                Some(known) if known.get_action().takes_values() && !word.contains('=') => {
+                    words.next();
+                }
                 None if !flag.is_empty() => return Some(format!("unknown flag {word}")),
-                _ => {}
+                _ => is_open_ended |= matches!(flag, "" | "help"),
             }
         } else if let Some(child) = command.find_subcommand(word) {
             command = child;
@@ -209,9 +219,64 @@ fn fault_of(sentence: &str, root: &clap::Command) -> Option<String> {
                 .then(|| format!("unknown command {word}"));
         } else if PROSE.contains(&word) || path == ["meter"] {
             break;
+        } else {
+            let mut positionals = command.get_positionals().map(clap::Arg::get_id);
+            let next = positionals.find(|id| !given.contains(id));
+            is_open_ended |= word == "…" || whole.starts_with('{') && next.is_none();
+            given.extend(next);
         }
     }
-    super::help::successor(&path.join(" "))
+
+    let missing = missing_argument(command, &given).filter(|_| is_instruction && !is_open_ended);
+    let missing = missing.map(|name| format!("missing {name}"));
+    missing.or_else(|| super::help::successor(&path.join(" ")))
+}
+
+/// The first required subcommand, argument or group of a command that was not given.
+fn missing_argument(command: &clap::Command, given: &[&clap::Id]) -> Option<String> {
+    if command.is_subcommand_required_set() {
+        return Some("subcommand".to_owned());
+    }
+
+    let arguments = command.get_arguments();
+    let is_excused = |required: &clap::Arg| {
+        let conflicts = command.get_arg_conflicts_with(required);
+        conflicts
+            .iter()
+            .any(|other| given.contains(&other.get_id()))
+    };
+    let required = arguments.filter(|argument| argument.is_required_set() && !is_excused(argument));
+    let mut absent = required
+        .map(clap::Arg::get_id)
+        .filter(|id| !given.contains(id));
+
+    let groups = command.get_groups().filter(|group| group.is_required_set());
+    let mut empty = groups.filter(|group| !group.get_args().any(|id| given.contains(&id)));
+    let first = absent.next().or(empty.next().map(clap::ArgGroup::get_id));
+    first.map(ToString::to_string)
+}
+
+/// Whether the text before the program's name tells the reader to run what follows: it ends with a
+/// colon or that verb, or the command begins a line.
+fn is_instruction(before: &str) -> bool {
+    let before = before.strip_suffix("sudo ").unwrap_or(before);
+    let begins_line = before.trim_end_matches(' ').is_empty();
+    let before = before.trim_end_matches([' ', '`']);
+    let endings = [":", "：", "\n", "run", "Run", "运行", "执行"];
+    begins_line || endings.iter().any(|ending| before.ends_with(ending))
+}
+
+/// A value that is inserted between hand-written quotes, in which a shell would expand it.
+fn hand_quoted_value(text: &str) -> Option<&str> {
+    text.split("--").skip(1).find(|option| {
+        let value = option.trim_start_matches(|it: char| it.is_ascii_lowercase() || it == '-');
+        ['"', '\''].into_iter().any(|quote| {
+            let quoted = value
+                .strip_prefix([' ', '='])
+                .and_then(|it| it.strip_prefix(quote));
+            quoted.is_some_and(|it| it.split(quote).next().unwrap().contains('{'))
+        })
+    })
 }
 
 /// The words with which a sentence continues after a command or the program's name. The tenant list
@@ -221,7 +286,7 @@ const PROSE: [&str; 10] = [
 ];
 
 #[test]
-fn every_printed_command_is_current_and_suits_every_shell() {
+fn every_printed_command_is_current_and_complete_and_suits_every_shell() {
     let root = super::help::tree();
     for wrong in [
         "log tale",
@@ -229,22 +294,32 @@ fn every_printed_command_is_current_and_suits_every_shell() {
         "--key {0} order place …",
         "invite '#2'",
     ] {
-        assert!(fault_of(wrong, &root).is_some(), "{wrong}");
+        assert!(fault_of(wrong, false, &root).is_some(), "{wrong}");
     }
+    for incomplete in ["log", "log next-policy {}", "node promote, and wait"] {
+        assert_eq!(fault_of(incomplete, false, &root), None);
+        assert!(fault_of(incomplete, true, &root).is_some(), "{incomplete}");
+    }
+    assert!(hand_quoted_value("use --as \"skip={name}\"").is_some());
 
     let texts = printed_texts();
     let mut count = 0;
     let mut faults = Vec::new();
     for text in &texts {
-        let parts = Vec::from_iter(text.split("wattle "));
+        let joined = text.replace(" \\\n", " ");
+        let parts = Vec::from_iter(joined.split("wattle "));
+        let names_successor = super::help::SUPERSEDED.iter().any(|(_, new)| new == text);
         // A directory and a system user have the same name.
         let commands = parts
             .windows(2)
             .filter(|it| !it[0].ends_with(['/', '-']) && !it[0].ends_with("-u "));
         for pair in commands {
             count += 1;
-            faults.extend(fault_of(pair[1], &root).map(|it| format!("{it}: {text}")));
+            let fault = fault_of(pair[1], is_instruction(pair[0]) && !names_successor, &root);
+            faults.extend(fault.map(|it| format!("{it}: {text}")));
         }
+        let quoted = hand_quoted_value(text);
+        faults.extend(quoted.map(|option| format!("use shown::option for --{option}")));
     }
     assert!(count > 500, "{count} commands were found");
     assert!(faults.is_empty(), "{faults:#?}");

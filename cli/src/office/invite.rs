@@ -122,7 +122,7 @@ pub(crate) fn run(
     };
     let Some(request) = request else {
         let who = match (holder, args.note_limit) {
-            (Some(id), _) => format!("\"#{id}\""),
+            (Some(id), _) => wattle_words::shown::value(format!("#{id}")),
             _ if args.reader => "--reader".to_owned(),
             (None, Some(limit)) => {
                 format!("--office --note-limit {}", fixed(limit.0 / Money::FEN.0, 2))

@@ -238,7 +238,7 @@ fn submit(
     }
     inform!(
         "{}",
-        tr!("Earlier backups do not include this change. Run: wattle backup")
+        tr!("Earlier backups do not include this change. Run: wattle backup --out DIR")
     );
     Ok(())
 }
@@ -253,7 +253,7 @@ fn payout(
     if !state(&park)?.pending {
         return Err(Failure::usage(
             tr!("no recovery is in progress"),
-            "wattle treasurer withdraw",
+            "wattle treasurer withdraw --participant NAME --amount CNY --reference TEXT",
         ));
     }
     let key = park.key(TREASURER_KEY)?;

@@ -58,8 +58,9 @@ pub(crate) fn run(
             let (_, store) = open(region, slice::from_ref(park), settings)?;
             let decision = manifest::resolve(&store, park, *accept, reason, clock.now())?;
             let text = tr!(
-                "Decision recorded. Next: wattle region sync --park {0}",
-                park
+                "Decision recorded. Next: wattle region sync --park {0} --roster FILE --store \
+                 LOCATION",
+                shown::value(park)
             );
             output.print(&decision, |writer| line(writer, &text))
         }

@@ -50,6 +50,6 @@ pub(crate) fn run(args: &SurveillanceArgs, output: &mut Output<'_>) -> Result<()
     if differences.is_empty() {
         return Ok(());
     }
-    let next = tr!("verify the export with: wattle verify");
+    let next = tr!("verify the export with: wattle verify EXPORT --policy FILE");
     Err(Failure::new(Exit::Verification, differences, next))
 }

@@ -153,7 +153,7 @@ fn init(
         tr!(
             "Start the witness: wattle witness run --config {0}\nThen add this to node.toml on \
              each park's nodes:\n\n[[witness]]\nurl = \"http://{listen}\"\nvkey = \"{1}\"",
-            path.display(),
+            wattle_words::shown::path(&path),
             made.vkey,
             listen
         )

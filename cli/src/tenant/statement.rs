@@ -47,7 +47,10 @@ pub(crate) fn run(
         Failure::new(
             Exit::Failure,
             tr!("the node's postings do not add up to its totals"),
-            tr!("try another node with --url, and save an export as evidence: wattle export"),
+            tr!(
+                "try another node with --url, and save an export as evidence: wattle export --out \
+                 PATH"
+            ),
         )
     })?;
     account.estimates = Estimates::of(&account.statement.lines, &registry.meters, park.offset());

@@ -128,8 +128,8 @@ fn add_bills(document: &mut Document, summary: &Summary, verdict: &Verdict<'_>) 
         .filter_map(|it| Some((it, it.months.last()?)))
     {
         document.push(Block::Command(format!(
-            "  wattle bill {options} --participant \"#{}\" --month {month}",
-            tenant.participant
+            "  wattle bill {options} {} --month {month}",
+            wattle_words::shown::option("participant", format!("#{}", tenant.participant))
         )));
     }
 }

@@ -222,9 +222,10 @@ fn of_difference(
             let start = moment::plain_text(*interval, offset);
             about = message!("finding.point", point.0, start);
             more = format!(
-                "wattle statement explain --export {} --trust --point {} --interval \"{start}\"",
+                "wattle statement explain --export {} --trust --point {} {}",
                 shown::argument(folder),
-                point.0
+                point.0,
+                shown::option("interval", start)
             );
         }
     }

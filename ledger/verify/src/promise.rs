@@ -78,7 +78,7 @@ pub enum JudgeError {
     #[error(transparent)]
     Receipt(#[from] ReceiptError),
     /// The export does not replay, and was not verified.
-    #[error("cannot replay the export; verify it first: wattle verify")]
+    #[error("cannot replay the export; verify it first: wattle verify EXPORT --policy FILE")]
     Replay,
 }
 

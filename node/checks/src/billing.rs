@@ -4,7 +4,7 @@ use tr::tr;
 use wattle_client::api::{BillingStatus, FlagKind, MonthState, PriceName, Registry, UnclosedMonth};
 pub use wattle_formats::books::bill_mismatch;
 use wattle_formats::genesis::Genesis;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Price;
 use wattle_words::moment::{minute_text, plain_text};
 use wattle_words::shown::{self, energy};
@@ -14,6 +14,14 @@ use crate::problem::Problem;
 /// An interval as a command argument.
 pub fn time_argument(at: DeliveryInterval, offset: i16) -> String {
     plain_text(at, offset).replace(' ', "T")
+}
+
+/// The command that records a month's utility bill.
+pub fn record_command(month: LocalMonth) -> String {
+    format!(
+        "wattle treasurer bill record --month {month} --imported ENERGY --amount CNY --reference \
+         TEXT"
+    )
 }
 
 /// Describes a flag in one sentence.
@@ -142,10 +150,7 @@ pub fn remedy(flag: FlagKind, status: &UnclosedMonth, offset: i16) -> String {
                 time(from)
             )
         }
-        FlagKind::UtilityBillMissing => format!(
-            "wattle treasurer bill record --month {month} --imported ENERGY --amount CNY \
-             --reference TEXT"
-        ),
+        FlagKind::UtilityBillMissing => record_command(month),
         FlagKind::UtilityBillMismatch { .. } => {
             format!("wattle treasurer bill reverse --month {month} --reason TEXT")
         }

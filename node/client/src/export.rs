@@ -96,7 +96,9 @@ pub enum ExportError {
         path: String,
     },
     /// The ledger does not continue the export in the directory, which is unchanged.
-    #[error("{}", tr!("the ledger does not continue the earlier export of {0} entries; keep that export, export to a new directory, and compare them: wattle log compare", size))]
+    #[error("{}", tr!("the ledger does not continue the earlier export of {0} entries; keep that export, export \
+         to a new directory, and compare them: wattle log compare EXPORT OTHER-EXPORT --policy \
+         FILE", size))]
     Diverged {
         /// The size of the earlier export.
         size: u64,

@@ -57,7 +57,8 @@ pub enum FollowError {
         reason: String,
     },
     /// The park does not follow it.
-    #[error("{}", tr!("the park does not follow ledger {0}; ask the registrar to run: wattle registrar follow", origin))]
+    #[error("{}", tr!("the park does not follow ledger {0}; ask the registrar to run: wattle registrar follow \
+         --policy FILE", origin))]
     NotFollowed {
         /// The log.
         origin: String,

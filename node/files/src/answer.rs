@@ -3,6 +3,7 @@
 use std::fmt;
 
 use tr::tr;
+use wattle_words::shown;
 
 use crate::options::Unit;
 
@@ -152,15 +153,7 @@ impl Answer {
 
 impl fmt::Display for Answer {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let option = self.option();
-        match self {
-            Answer::Column(..)
-            | Answer::Kind(..)
-            | Answer::Only(..)
-            | Answer::Sheet(_)
-            | Answer::Skip(_) => write!(formatter, "--as \"{option}\""),
-            _ => write!(formatter, "--as {option}"),
-        }
+        formatter.write_str(&shown::option("as", self.option()))
     }
 }
 

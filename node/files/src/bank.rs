@@ -408,13 +408,13 @@ impl<'a> Layout<'a> {
         // Crediting everything is offered only where no column could say otherwise.
         let direction = Answer::any_column("direction");
         if self.has(Role::Direction) {
-            let words = tr!("a column of 收入 and 支出 with --as \"column:NAME=direction\"");
+            let words = tr!("a column of 收入 and 支出 with --as column:NAME=direction");
             return Reason::choice(question, words).offering([direction]);
         }
 
         let credit = column_option(&self.headers, amount, "credit");
         let words = tr!(
-            "--as \"column:NAME=direction\", or {} if all were received",
+            "--as column:NAME=direction, or {} if all were received",
             credit
         );
         Reason::choice(question, words).offering([direction, credit])
@@ -474,7 +474,7 @@ impl<'a> Layout<'a> {
                         Role::Payer,
                         tr!(
                             "has no amount; correct the row, or name the columns with --as \
-                         \"column:NAME=credit\" and --as \"column:NAME=debit\""
+                             column:NAME=credit and --as column:NAME=debit"
                         ),
                     )
                     .offering(["credit", "debit"].map(Answer::any_column)));

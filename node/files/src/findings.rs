@@ -71,8 +71,8 @@ pub(crate) fn repair_flags(
         (_, DuplicatePolicy::Last) => ", the last value is used",
         (true, _) => ", the first value is used",
         (false, _) => {
-            "; use --as first or --as last to choose, or --as \"column:NAME=label\" \
-             if the rows are different meters"
+            "; use --as first or --as last to choose, or --as column:NAME=label if the rows are \
+             different meters"
         }
     };
     let is_open = !options.resolves_conflicts && options.repeated == DuplicatePolicy::First;
@@ -176,10 +176,10 @@ pub(crate) fn total(all: &[Series]) -> Option<Flag> {
         .all(|(at, own)| sum(at).abs_diff(2 * own.0) <= own.0.unsigned_abs() / 200);
     let title = largest.shown_title();
     let text = tr!(
-        "{0} equals the sum of the other meters; use --as \"skip={1}\" if it is \
+        "{0} equals the sum of the other meters; use {1} if it is \
          their total",
         title,
-        title
+        Answer::Skip(title.clone())
     );
     (is_sum && loads.len() > 2 && readings.len() >= READINGS_MIN)
         .then(|| Flag::note(FlagKind::Total, text).offering([Answer::Skip(title)]))

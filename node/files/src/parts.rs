@@ -78,11 +78,11 @@ pub(crate) fn meters(
             None if options.skips(&part.series) => {}
             None => {
                 let text = tr!(
-                    "{title} has partial values, such as single phases or bands, but no total; add \
-                     the total, use --as \"skip={name}\", or read the parts as meters with --as \
-                     \"column:NAME=label\"",
+                    "{title} has partial values, such as single phases or bands, but no total; \
+                     add the total, use {skip}, or read the parts as meters with --as \
+                     column:NAME=label",
                     title,
-                    name = part.series.title()
+                    skip = Answer::Skip(part.series.title())
                 );
                 let answers = [
                     Answer::Skip(part.series.title()),
@@ -222,8 +222,7 @@ fn add_opening(own: &mut RawSeries, details: &Details, raw: &mut RawFile, option
             _ => continue,
         };
         let text = tr!(
-            "{0}: {1}; correct the row, or drop the wrong column with --as \
-             \"column:NAME=ignore\"",
+            "{0}: {1}; correct the row, or drop the wrong column with --as column:NAME=ignore",
             own.series.shown_title(),
             translated(&problem)
         );

@@ -176,7 +176,7 @@ fn conflicting_readings_and_unknown_numeric_columns_block_import_until_resolved(
     refused(
         &table("load_before_pv (kW)", &["4"; 2]),
         &[],
-        &["=load\"", "=pv\""],
+        &["=load'", "=pv'"],
     );
 }
 

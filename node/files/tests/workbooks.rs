@@ -108,12 +108,30 @@ fn the_sheet_with_readings_is_found_and_read() {
     assert_eq!(read_as(&bytes, &["zone=Europe/Vienna"]).unwrap(), expected);
 }
 
+#[cfg(unix)]
+#[test]
+fn pasted_remedy_names_the_sheet_and_runs_nothing() {
+    for name in ["June $(echo run)", "`echo run`", "it's June; echo"] {
+        let bytes = workbook(&[("Juni", JUNE), (name, JUNE)]);
+        let error = read_as(&bytes, &["zone=UTC"]).unwrap_err();
+        let (_, pasted) = error.split_once(" or --as ").unwrap();
+
+        let script = format!("printf %s {pasted}");
+        let shell = std::process::Command::new("sh")
+            .args(["-c", &script])
+            .output();
+        let option = String::from_utf8(shell.unwrap().stdout).unwrap();
+        assert_eq!(option, format!("sheet={name}"));
+        assert_eq!(read_as(&bytes, &["zone=UTC", &option]).unwrap().len(), 3);
+    }
+}
+
 #[test]
 fn workbook_with_readings_on_two_sheets_needs_the_sheet_option() {
     let bytes = workbook(&[("Juni", JUNE), ("Juli", JUNE)]);
     let error = read_as(&bytes, &["zone=UTC"]).unwrap_err();
     assert!(
-        error.contains("2 sheets") && error.contains("--as \"sheet=Juli\""),
+        error.contains("2 sheets") && error.contains("--as sheet=Juli"),
         "{error}"
     );
     assert_eq!(

@@ -78,7 +78,8 @@ pub enum UplinkError {
     /// The meter is not registered, or is registered with another key.
     #[error(
         "meter {0} is not registered with this key; ask the registrar to run: wattle metering \
-         adopt, or for a meter that is not listed: wattle metering install"
+         adopt, or for a meter that is not listed: wattle metering install --point POINT --kind \
+         KIND --rated POWER --meter-key KEY"
     )]
     Unregistered(MeterId),
     /// A reading is held because the ledger would reject it.

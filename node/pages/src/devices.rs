@@ -118,7 +118,7 @@ impl Devices {
         } }
         @if self.viewer.is_none() { p.soft {
             (tr!("To revoke a device, use a linked device or run:")) " "
-            code { "wattle browser-key revoke" }
+            code { "wattle browser-key revoke KEY" }
         } } }
     }
 

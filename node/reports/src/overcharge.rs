@@ -440,9 +440,8 @@ pub fn refund_commands(month: LocalMonth, overcharge: &Overcharge) -> Vec<String
     let command = |(tenant, excess): (&TenantExcess, Money)| {
         let amount = shown::fixed(excess.0 / Money::FEN.0, 2);
         format!(
-            "wattle billing note issue --participant \"#{}\" --month {month} --credit {amount} \
-             --reason TEXT",
-            tenant.participant
+            "wattle billing note issue {} --month {month} --credit {amount} --reason TEXT",
+            shown::option("participant", format!("#{}", tenant.participant))
         )
     };
     overcharge.overcharged().map(command).collect()

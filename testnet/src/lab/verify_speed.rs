@@ -94,7 +94,9 @@ pub fn measure(export: &Path, policy: &Path, passes: usize) -> anyhow::Result<Ve
 fn verified(source: &Directory, policy: &Policy) -> anyhow::Result<u64> {
     let report = verify(source, policy, &mut |_| {});
     if !report.is_ok() {
-        bail!("the export failed verification; for details, run: wattle verify");
+        bail!(
+            "the export failed verification; for details, run: wattle verify EXPORT --policy FILE"
+        );
     }
     Ok(report.size)
 }

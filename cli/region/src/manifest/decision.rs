@@ -56,7 +56,8 @@ pub fn resolve(
     let manifest = &mut transaction.manifest;
     let Some(accepted) = manifest.pending.drain(..).find(|choice| choice.id == id) else {
         return Err(Error::Input(tr!(
-            "park {0} has no pending decision with this ID; list the IDs: wattle region status",
+            "park {0} has no pending decision with this ID; list the IDs: wattle region status \
+             --roster FILE --store LOCATION",
             park
         )));
     };

@@ -73,7 +73,8 @@ pub fn extract(store: &Store, park: &str, out: &Path) -> Result<Extracted, Error
     }
     if extracted.exports.is_empty() && extracted.evidence.is_empty() {
         return Err(Error::Input(tr!(
-            "the store has no verified checkpoint of park {0}; run: wattle region sync",
+            "the store has no verified checkpoint of park {0}; run: wattle region sync --roster \
+             FILE --store LOCATION",
             park
         )));
     }

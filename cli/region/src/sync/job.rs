@@ -170,7 +170,8 @@ fn active_policy(park: &Park, manifest: &mut Manifest) -> Result<Policy, Error> 
         given::read(path, MAX_POLICY_BYTES as u64).map_err(|error| Error::access(path, error))?;
     let invalid = || {
         Error::Input(tr!(
-            "{0} is not the trust policy of one park; use the output of: wattle log policy",
+            "{0} is not the trust policy of one park; use the output of: wattle log policy \
+             --genesis FILE",
             path.display()
         ))
     };

@@ -186,8 +186,10 @@ impl ParkReport {
             paragraph(writer, &format!("  {text}"))?;
             writeln!(
                 writer,
-                "    wattle region resolve --park {} --reason TEXT \\\n      --accept {}",
-                self.id, choice.id
+                "    wattle region resolve --park {} --reason TEXT \\\n      --accept {} --roster \
+                 FILE --store LOCATION",
+                wattle_words::shown::value(&self.id),
+                choice.id
             )?;
         }
         Ok(())

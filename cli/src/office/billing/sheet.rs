@@ -333,7 +333,7 @@ fn on_line(row: &ConvertedRow<'_>, text: &str) -> String {
 
 /// The options that answer a row's problem.
 fn remedy(row: &ConvertedRow<'_>) -> String {
-    let flag = |answer: &str| format!("--as {}", shown::argument(row.option(answer)));
+    let flag = |answer: &str| shown::option("as", row.option(answer));
     match (row.status, row.meter) {
         _ if row.plant_rating() == Some(None) => {
             tr!(
@@ -358,12 +358,12 @@ fn remedy(row: &ConvertedRow<'_>) -> String {
 
 /// The command that records a replacement, from the fields of its form.
 fn replacement_command(form: &Fields) -> String {
-    let field = |name| form.get(name).unwrap_or_default();
+    let field = |name| shown::value(form.get(name).unwrap_or_default());
     format!(
         "wattle registrar meter-replace --meter {} --interval {} --last {}kWh --start {}kWh --ratio {}",
         field("meter"),
-        form.get("at").unwrap_or("TIME"),
-        form.get("last").unwrap_or("N"),
+        shown::value(form.get("at").unwrap_or("TIME")),
+        shown::value(form.get("last").unwrap_or("N")),
         field("start"),
         field("ratio")
     )
@@ -457,7 +457,7 @@ impl Report {
             let flags = offer
                 .options
                 .iter()
-                .map(|option| format!("--as {}", shown::argument(option)));
+                .map(|option| shown::option("as", option));
             paragraph(writer, &offer.text)?;
             writeln!(
                 writer,

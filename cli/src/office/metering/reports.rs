@@ -95,7 +95,7 @@ pub(super) fn losses(
     if registry.boundary.is_empty() {
         return Err(Failure::usage(
             tr!("the park has no main meter"),
-            "wattle registrar boundary add",
+            "wattle registrar boundary add --kind import --rated POWER --meter-key KEY",
         ));
     }
     let mut meters: Vec<_> = registry

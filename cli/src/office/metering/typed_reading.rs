@@ -217,8 +217,8 @@ fn contradiction(meter: MeterId, given: WattHours, reading: Reading, park: &Park
         ),
         tr!(
             "read the meter again, or ask the registrar: wattle correct reading --meter \
-             {meter} --at \"{0}\" --register {1}Wh --reason …",
-            at,
+             {meter} --at {0} --register {1}Wh --reason …",
+            wattle_words::shown::value(&at),
             reading.register.0,
             meter
         ),

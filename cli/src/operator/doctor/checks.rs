@@ -163,7 +163,7 @@ fn owners(seen: &Observations) -> Option<Problem> {
         count => tr!(" and {} more", count - 1),
     };
     let first = first.display();
-    let folder = folder.display();
+    let folder = wattle_words::shown::path(folder);
     Some(problem(
         tr!(
             "{first}{more}: the owner differs from that of {folder}, so the service has no access",

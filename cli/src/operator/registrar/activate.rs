@@ -101,7 +101,7 @@ fn prepare(
     let reason = tr!("read by hand");
     let time = |at| time_argument(at, park.offset());
     let start = time(from);
-    let because = format!("--reason \"{reason}\"");
+    let because = wattle_words::shown::option("reason", &reason);
     inform!(
         "{}",
         tr!(

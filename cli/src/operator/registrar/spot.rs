@@ -232,7 +232,10 @@ fn check(table: &PriceTable, registry: &Registry, park: &Park<'_>) -> Result<(),
         let Some((terms, _)) = terms else {
             return Err(Failure::usage(
                 tr!("spot pricing is not active at {at}", at),
-                tr!("activate it with: wattle registrar spot set"),
+                tr!(
+                    "activate it with: wattle registrar spot set --retail FORMULA --feed-in \
+                     FORMULA --floor PRICE --cap PRICE"
+                ),
             ));
         };
         if !(terms.floor..=terms.cap).contains(price) {

@@ -142,7 +142,7 @@ impl Recorded {
             Failure::of(
                 Exit::Failure,
                 &error,
-                tr!("check the export with: wattle verify"),
+                tr!("check the export with: wattle verify EXPORT --policy FILE"),
             )
         })?;
 

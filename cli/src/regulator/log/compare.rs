@@ -122,7 +122,8 @@ pub(crate) fn run(
         }
     })?;
     if let Some(discarded) = discarded {
-        let next = tr!("keep both copies, and check the restore: wattle verify");
+        let next =
+            tr!("keep both copies, and check the restore: wattle verify EXPORT --policy FILE");
         return Err(crate::shared::exports::verified::discarded_entries_failure(
             discarded.restore.size,
             discarded.seen,

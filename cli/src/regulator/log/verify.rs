@@ -204,7 +204,7 @@ fn read_views(args: &WitnessViewArgs) -> Result<Vec<IndependentCheckpoint>, Fail
             Failure::new(
                 Exit::Failure,
                 what,
-                tr!("fetch it again: wattle witness fetch"),
+                tr!("fetch it again: wattle witness fetch --witness-url URL --out FILE"),
             )
         })
     };

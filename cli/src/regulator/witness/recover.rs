@@ -53,7 +53,8 @@ pub(super) fn run(
         recovery::discards(&source, &last).ok_or_else(|| Failure::new(
             Exit::Verification,
             tr!("the export lacks the checkpoint that this witness cosigned, and no restore explains that"),
-            tr!("download a newer export, and compare them: wattle log compare"),
+            tr!("download a newer export, and compare them: wattle log compare EXPORT \
+                 OTHER-EXPORT --policy FILE"),
         ))
     });
     let discarded = discarded.transpose()?;

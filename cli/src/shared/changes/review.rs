@@ -88,7 +88,7 @@ pub(crate) fn confirm_doubts(
         ),
         DoubtCode::StatedEnergy => tr!(
             "correct the row or the ratio, or add --yes to bill the readings. If a column means \
-             something else, drop it with --as \"column:NAME=ignore\""
+             something else, drop it with --as column:NAME=ignore"
         ),
         _ => tr!("check this, and add --yes if it is correct"),
     };

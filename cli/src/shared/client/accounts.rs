@@ -77,7 +77,10 @@ pub(crate) fn bill(
         Failure::new(
             Exit::Failure,
             tr!("the node returned a bill whose items do not add up to its total"),
-            tr!("try another node with --url, and save an export as evidence: wattle export"),
+            tr!(
+                "try another node with --url, and save an export as evidence: wattle export --out \
+                 PATH"
+            ),
         )
     };
     let Some(source) = BillSource::select(customer, month, draft, park) else {

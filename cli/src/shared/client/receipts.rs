@@ -88,7 +88,10 @@ pub(crate) fn read(path: &Path) -> Result<Promise, Failure> {
 /// Parses a promise. The path is used only in the error message.
 pub(crate) fn parse(path: &Path, bytes: &[u8]) -> Result<Promise, Failure> {
     Promise::parse(bytes).map_err(|error| {
-        let next = tr!("specify a file in receipts/, or a proof created by: wattle receipt prove");
+        let next = tr!(
+            "specify a file in receipts/, or a proof created by: wattle receipt prove RECEIPT \
+             --out FILE"
+        );
         let mut failure = Failure::of(Exit::Failure, &error, &next);
         if let Failure::Described(told) = &mut failure {
             let what = tr!("{} is not a receipt or an inclusion proof", path.display());

@@ -109,7 +109,10 @@ impl Export {
         if is_view(&directory) {
             return Err(Failure::usage(
                 tr!("this command does not support participant views"),
-                tr!("use a full export, or extract the view's data with: wattle log tables"),
+                tr!(
+                    "use a full export, or extract the view's data with: wattle log tables VIEW \
+                     --out DIR"
+                ),
             ));
         }
         let verified = match &args.policy {
@@ -181,7 +184,10 @@ impl Export {
                 "the report is withheld: this cut has complete data only from {}",
                 plain_text(complete, self.offset())
             ),
-            tr!("use the full export, or cut the whole month: wattle log cut --month"),
+            tr!(
+                "use the full export, or cut the whole month: wattle log cut EXPORT --month MONTH \
+                 --policy FILE --out PATH"
+            ),
         ))
     }
 

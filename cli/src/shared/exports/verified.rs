@@ -301,11 +301,14 @@ pub(crate) fn verdict(report: &Report) -> Failure {
     let next = if has_new_voters(report)
         || wattle_verdict::recovery::awaits_acceptance(report).is_some()
     {
-        tr!("the voting nodes have changed, so update your policy: wattle log next-policy")
+        tr!(
+            "the voting nodes have changed, so update your policy: wattle log next-policy EXPORT \
+             --policy FILE --out NEW-FILE"
+        )
     } else {
         tr!(
-            "keep this export unchanged, download one from another node, and compare them: \
-             wattle log compare"
+            "keep this export unchanged, download one from another node, and compare them: wattle \
+             log compare EXPORT OTHER-EXPORT --policy FILE"
         )
     };
     let mut failure = Failure::new(Exit::Verification, what, next);

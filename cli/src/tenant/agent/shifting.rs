@@ -228,15 +228,16 @@ impl BlockBid {
 
     /// The command that places this bid.
     fn command(&self, point: u32, offset: i16) -> String {
-        let mut legs = String::new();
+        let mut legs = Vec::new();
         for (first, length, energy) in stretches(&self.asked.needed) {
             let at =
                 wattle_words::moment::plain_text(DeliveryInterval(first), offset).replace(' ', "T");
-            legs += &format!(" --leg {at}/{length}=buy:{energy}Wh");
+            legs.push(format!("--leg {at}/{length}=buy:{energy}Wh"));
         }
         let yuan = self.cents / 100;
         let rest = self.cents % 100;
-        format!("wattle bundle place --point {point} --limit -{yuan}.{rest:02}{legs}")
+        let legs = legs.join(" ");
+        format!("wattle bundle place --point {point} --limit -{yuan}.{rest:02} {legs}")
     }
 
     /// Signs and sends the bid. If it gets no outcome, it stays in the outbox and is resent first.

@@ -102,13 +102,18 @@ fn removed_limits(old: &RegisteredPoint, args: &PoolSetArgs) -> Option<String> {
         ),
     };
 
-    let mut command = format!("wattle pool set --point {}", old.point.id.0);
+    let mut limits = Vec::new();
     for (flag, limit) in [
         ("--ask-limit", args.ask_limit.or(old_ask)),
         ("--bid-limit", args.bid_limit.or(old.bid_limit)),
     ] {
-        command.extend(limit.map(|it| format!(" {flag} {}", shown::price(it))));
+        limits.extend(limit.map(|price| format!("{flag} {}", shown::price(price))));
     }
+    let command = format!(
+        "wattle pool set --point {} {}",
+        old.point.id.0,
+        limits.join(" ")
+    );
     Some(tr!(
         "{0} To keep what you had set, run: {1}",
         removed,

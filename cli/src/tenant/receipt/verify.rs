@@ -81,7 +81,7 @@ fn proof(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let proof = TlogProof::parse(bytes).map_err(|error| {
-        let next = tr!("create the proof again: wattle receipt prove");
+        let next = tr!("create the proof again: wattle receipt prove RECEIPT --out FILE");
         Failure::of(Exit::Verification, &error, next)
     })?;
     let policy = match &args.policy {
@@ -144,7 +144,7 @@ pub(super) fn check(proof: &TlogProof, policy: &Policy) -> Result<(Checkpoint, V
         Failure::new(
             Exit::Verification,
             tr!("the proof does not include the entry that it refers to"),
-            tr!("create the proof again: wattle receipt prove"),
+            tr!("create the proof again: wattle receipt prove RECEIPT --out FILE"),
         )
     })?;
     let checkpoint = proof

@@ -108,7 +108,7 @@ pub(super) fn run(
         "the recalculated values differ from the ledger: {}",
         explanation.differences.join(", ")
     );
-    let next = tr!("verify the export with: wattle verify");
+    let next = tr!("verify the export with: wattle verify EXPORT --policy FILE");
     Err(Failure::new(Exit::Verification, what, next))
 }
 

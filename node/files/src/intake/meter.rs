@@ -336,8 +336,8 @@ impl Intake<'_> {
                 let is_known = subject == Some(Subject::Electricity)
                     || self.options.stated_kind(cell).is_some();
                 if measure == Measure::default() && !is_known {
-                    let problem = "is unknown; use load, pv, charge, discharge, import or \
-                        export, or select rows with --as \"only:COLUMN=VALUE\"";
+                    let problem = "is unknown; use load, pv, charge, discharge, import or export, or select \
+                         rows with --as only:COLUMN=VALUE";
                     let filter = Answer::Only("COLUMN".to_owned(), "VALUE".to_owned());
                     return Err(self.invalid(cells, at, problem).offering([filter]));
                 }

@@ -87,7 +87,7 @@ pub(super) fn guessed_columns(sheet: &BillingSheet) -> impl Iterator<Item = Doub
             "the column “{0}” has numbers that are not billed, because its role is unclear. State \
              it with {1}",
             column.header,
-            format!("--as 'column:#{number}=ROLE'")
+            shown::option("as", format!("column:#{number}=ROLE"))
         );
         Doubt::question(DoubtCode::ColumnRole, text)
     })
@@ -139,7 +139,7 @@ fn unapplied_answer(
         return Some(tr!(
             "The answered rating is not applied to a registered meter. Correct a plant's rating \
              with {}.",
-            "wattle registrar plant-set"
+            "wattle registrar plant-set --point POINT --power POWER"
         ));
     }
     row.answers.from.filter(|from| *from != since).map(|_| {

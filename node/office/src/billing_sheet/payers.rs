@@ -125,7 +125,7 @@ pub(super) fn await_answer(row: &mut ConvertedRow<'_>) {
 pub(super) fn warning(row: &ConvertedRow<'_>) -> Option<Doubt> {
     let question = row.question.as_ref().filter(|_| row.problem.is_none())?;
     let guess = row.choices.iter().find(|choice| choice.is_chosen)?;
-    let flag = |option: &str| format!("--as {}", shown::argument(option));
+    let flag = |option: &str| shown::option("as", option);
     let corrections = question
         .corrections
         .iter()

@@ -22,8 +22,17 @@ impl Question {
     }
 
     fn offering(message: &str, answers: &[Answer]) -> Question {
+        // An answer's value is the file's own text, whose quoting only the answer knows.
+        let labeled = |text: String, answer: &Answer| match label(&answer.option()) {
+            Some(label)
+                if answer.to_string().ends_with(['\'', '"']) || !answer.option().is_ascii() =>
+            {
+                text.replace(&answer.to_string(), &format!("“{label}”"))
+            }
+            _ => text,
+        };
         Question {
-            text: with_labels(message),
+            text: with_labels(&answers.iter().fold(message.to_owned(), labeled)),
             options: answers.iter().map(Answer::option).collect(),
         }
     }

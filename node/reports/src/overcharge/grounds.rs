@@ -73,17 +73,17 @@ impl Grounds {
         match (self.band_prices, self.basic_charge) {
             (Some(_), Some(it)) if it.is_capacity => tr!(
                 "The result depends on how the leases pass on the utility's capacity charge. The \
-                 office can bill it by each tenant's kVA: wattle treasurer bill record --pass-on \
-                 capacity"
+                 office can bill it by each tenant's kVA (wattle treasurer bill record --pass-on \
+                 capacity)."
             ),
             (_, Some(_)) => tr!(
                 "The result depends on the kWh and price of each band. The office can record them \
-                 from the utility bill: wattle treasurer bill record"
+                 from the utility bill (wattle treasurer bill record)."
             ),
             (_, None) => tr!(
                 "The result depends on the kWh and price of each band, and on the demand or \
-                 capacity. The office can record them from the utility bill: wattle treasurer \
-                 bill record"
+                 capacity. The office can record them from the utility bill (wattle treasurer \
+                 bill record)."
             ),
         }
     }
@@ -183,8 +183,8 @@ fn obstacle_text(obstacle: OverchargeObstacle) -> String {
     use OverchargeObstacle::*;
     match obstacle {
         UtilityBill => tr!(
-            "No utility bill with imported energy is recorded. The office can record it: wattle \
-             treasurer bill record"
+            "No utility bill with imported energy is recorded. The office can record it (wattle \
+             treasurer bill record)."
         ),
         ExportCredit => tr!(
             "The utility's payment for exports is not recorded. The office can record the utility \
@@ -216,8 +216,8 @@ fn obstacle_text(obstacle: OverchargeObstacle) -> String {
         ),
         UtilityPrice => tr!(
             "The utility bill's average price is implausible. Ask for the paper bill. If a charge \
-             for demand or capacity explains it, the office can record that: wattle treasurer \
-             bill record"
+             for demand or capacity explains it, the office can record that (wattle treasurer \
+             bill record)."
         ),
         UnknownExport => tr!(
             "Nothing measured the park's export, so inflated bills could hide in it. The office \

@@ -43,7 +43,7 @@ pub fn remedy(code: CheckCode) -> String {
         CheckCode::Cash => tr!("Compare it with the bank statement and the tenant's account."),
         CheckCode::PlantYield => tr!(
             "Check the meter's reading, ratio, clock and wiring. To correct the plant's rating, \
-             run: wattle registrar plant-set"
+             run: wattle registrar plant-set --point POINT --power POWER"
         ),
         CheckCode::Ratio | CheckCode::TenantUse => {
             tr!("Check the meter's reading and its nameplate.")

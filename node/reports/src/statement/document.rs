@@ -70,9 +70,8 @@ impl Report for Account {
             format!("{text} {}", funds.reference.as_deref().unwrap_or_default())
         }));
         let details = tr!(
-            "The closing balance excludes later settlements and payments. For exact \
-             values, use --format csv. To trace an amount, run: wattle statement \
-             explain"
+            "The closing balance excludes later settlements and payments. For exact values, use \
+             --format csv. To trace an amount, run: wattle statement explain --at TIME"
         );
         document.notes(unsealed(self).into_iter().chain([details]));
         document.push(Block::Html(html! { details {

@@ -532,9 +532,9 @@ impl Report {
             let next = match problem.cause {
                 Cause::Unconnected(meter, at) if import.series.totals.is_some() => tr!(
                     "add or import the missing days, or submit the reading and repeat the import: \
-                     wattle metering read --meter {meter} --at \"{at}\" --register …",
+                     wattle metering read --meter {meter} --at {at} --register …",
                     meter,
-                    at
+                    at = wattle_words::shown::value(at)
                 ),
                 cause => remedy(cause),
             };

@@ -101,15 +101,20 @@ pub(super) fn meters(
     }
 }
 
+/// The option that maps a file's series to a meter, whose ID the user fills in.
+pub(super) fn map_option(title: &str) -> String {
+    wattle_words::shown::option("map", format!("{title}=ID"))
+}
+
 fn map_them(titles: Vec<String>) -> String {
     let named = titles.iter().take(NAMED_MAX);
-    let named: Vec<String> = named.map(|title| format!("--map \"{title}=ID\"")).collect();
+    let named: Vec<String> = named.map(|title| map_option(title)).collect();
     let more = match titles.len().saturating_sub(NAMED_MAX) {
         0 => String::new(),
         more => tr!(" and {more} more", more),
     };
     tr!(
-        "map each with {0}{1}, or omit one with --as \"skip=NAME\"",
+        "map each with {0}{1}, or omit one with --as skip=NAME",
         named.join(" "),
         more
     )

@@ -18,13 +18,16 @@ impl From<Problem> for Failure {
 pub(super) fn remedy(cause: Cause) -> String {
     match cause {
         Cause::Unregistered => {
-            tr!("check the ID, or register the meter with: wattle metering install")
+            tr!(
+                "check the ID, or register the meter with: wattle metering install --point POINT \
+                 --kind KIND --rated POWER --meter-key KEY"
+            )
         }
         Cause::MappedTwice => {
-            tr!("map each full name to its own ID with --map, or omit one with --as \"skip=NAME\"")
+            tr!("map each full name to its own ID with --map, or omit one with --as skip=NAME")
         }
         Cause::Direction => {
-            tr!("check the meter ID, or use --as load or --as \"column:NAME=load\"")
+            tr!("check the meter ID, or use --as load or --as column:NAME=load")
         }
         Cause::Ratio {
             meter,
@@ -51,13 +54,13 @@ pub(super) fn remedy(cause: Cause) -> String {
              multiply them"
         ),
         Cause::Previous => tr!(
-            "check the meter ID and import any missing period, or drop the \
-             previous readings with --as \"column:NAME=ignore\""
+            "check the meter ID and import any missing period, or drop the previous readings with \
+             --as column:NAME=ignore"
         ),
         Cause::Identity(title) => tr!(
-            "correct the row, or choose its meter with --map \"{}=ID\"; wattle metering list shows \
+            "correct the row, or choose its meter with {}; wattle metering list shows \
              the IDs",
-            title
+            super::meters::map_option(&title)
         ),
         Cause::Register => tr!("use --as register, or --as energy if they are interval values"),
         Cause::NoWindows => tr!(
@@ -69,10 +72,10 @@ pub(super) fn remedy(cause: Cause) -> String {
         Cause::Differing(_) => tr!("if the file is right, add --replace"),
         Cause::DifferingRegister(meter, interval, register) => tr!(
             "if the file is right, ask the registrar: wattle correct reading --meter \
-             {meter} --at \"{interval}\" --register {0}Wh --reason …",
+             {meter} --at {interval} --register {0}Wh --reason …",
             register.0,
             meter,
-            interval
+            interval = wattle_words::shown::value(interval)
         ),
         Cause::DifferingRange => tr!(
             "isolated readings can be fixed with wattle correct reading. A whole \
@@ -81,9 +84,9 @@ pub(super) fn remedy(cause: Cause) -> String {
         Cause::Unconnected(meter, at) => tr!(
             "import the missing period, fill it with --as nights=zero (solar) or --as \
              gaps=interpolate (up to an hour), or submit the reading and repeat the import: wattle \
-             metering read --meter {meter} --at \"{at}\" --register …",
+             metering read --meter {meter} --at {at} --register …",
             meter,
-            at
+            at = wattle_words::shown::value(at)
         ),
         Cause::OutsideOpenMonths => {
             tr!("check the dates, or add --replace to correct a closed month")

@@ -35,7 +35,7 @@ pub(in crate::operator) fn start(id: NodeId, settings: &Settings) -> Result<Stri
                 "Node {0} has its files, but is not running yet. Start it: wattled run --config \
                  {1}",
                 id,
-                data.join(CONFIG_FILE).display()
+                wattle_words::shown::path(data.join(CONFIG_FILE))
             )
         });
     }

@@ -279,13 +279,7 @@ pub(super) fn question(question: String, answers: &[Answer]) -> FileError {
 
 /// A message that ends with alternative options, each quoted for a shell.
 fn choice(question: String, options: impl Iterator<Item = String>) -> FileError {
-    let flag = |option: String| {
-        if option.contains('=') {
-            format!("--as {}", shown::argument(&option))
-        } else {
-            format!("--as {option}")
-        }
-    };
+    let flag = |option| shown::option("as", option);
     let words = Vec::from_iter(options.map(flag)).join(&tr!(" or "));
     Reason::Choice { question, words }.into()
 }

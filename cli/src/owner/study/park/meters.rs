@@ -136,12 +136,11 @@ impl Builder {
         let days = |intervals: usize| shown::decimal(intervals as i128, DAY as i128, 1);
         Err(Reason::Header(tr!(
             "{0} covers only {1} of the {2} days; add its other files, join files with --as \
-             \"FILE:name=METER\", leave it out with --as \"skip={3}\", or accept the gap with \
-             --yes",
+             FILE:name=METER, leave it out with {3}, or accept the gap with --yes",
             series.shown_title(),
             days(covered),
             days(self.is_read.len()),
-            series.title()
+            shown::option("as", format!("skip={}", series.title()))
         )))
     }
 

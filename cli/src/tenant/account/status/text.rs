@@ -263,7 +263,7 @@ fn next_steps(overview: &Overview) -> Vec<String> {
             tr!("See also: wattle trades, wattle usage, wattle bill, wattle status --verbose")
         }],
         (Some(Role::Registrar), _) => vec![tr!(
-            "next: wattle billing sheet, wattle trades --participant NAME, wattle doctor"
+            "next: wattle billing sheet FILE, wattle trades --participant NAME, wattle doctor"
         )],
         (Some(Role::Treasurer), _) => vec![tr!("next: wattle treasurer --help")],
         (Some(Role::Regulator), _) => vec![tr!("next: wattle export --out DIR")],

@@ -42,7 +42,8 @@ impl Report for Green {
         let period = period_text((self.first_interval, self.last_interval), self.offset);
         document.notes([
             tr!(
-                "A node calculated these figures, {}. To verify them, run: wattle carbon green",
+                "A node calculated these figures, {}. To verify them, run: wattle carbon green \
+                 --export EXPORT --policy FILE",
                 extent
             ),
             tr!(

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tr::tr;
+use wattle_checks::billing::record_command;
 use wattle_client::api::UnclosedMonth;
 use wattle_formats::billing::UtilityBill;
 use wattle_formats::event::Action;
@@ -38,7 +39,7 @@ pub fn price_month(
     let bill = month.utility_bill.as_ref().ok_or_else(|| {
         Refusal::new(
             tr!("the utility bill for {} is not recorded", month.month),
-            "wattle treasurer bill record".to_owned(),
+            record_command(month.month),
         )
     })?;
     let mut plan = Plan::default();
@@ -144,11 +145,11 @@ pub(crate) fn unpriced(month: &UnclosedMonth, park: Park<'_>) -> Option<String> 
         .flat_map(|(_, points)| points)
         .map(|point| point.0.to_string());
     let command = match month.utility_bill {
-        None => "wattle treasurer bill record",
+        None => record_command(month.month),
         Some(_) if all.iter().any(|(it, _)| it.is_energy_only) => {
-            "wattle registrar lease price --energy-charge CNY"
+            "wattle registrar lease price --energy-charge CNY".to_owned()
         }
-        Some(_) => "wattle registrar lease price",
+        Some(_) => "wattle registrar lease price".to_owned(),
     };
     let points = Vec::from_iter(points).join(", ");
     (!all.is_empty()).then(|| {

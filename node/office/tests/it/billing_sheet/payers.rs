@@ -105,7 +105,7 @@ fn script_is_warned_of_its_guess_and_the_answer_corrects_the_recorded_bills() {
         let mut office = park();
         let guessed = scripted(&mut office, &sheet(rows), &[]);
         assert_eq!(guessed.raised, [""; 0], "{rows}");
-        let is_offered = guessed.guesses[0].contains(&format!("--as '{answer}'"));
+        let is_offered = guessed.guesses[0].contains(&wattle_words::shown::option("as", answer));
         assert!(is_offered || answer.contains("with:"), "{guessed:?}");
 
         let answered = scripted(&mut office, &sheet(rows), &[answer]);
@@ -175,7 +175,7 @@ fn partial_name_is_a_question() {
         "{raised:?}"
     );
 
-    assert!(scripted(&mut office, &file, &[]).guesses[0].contains("'row:K1=successor'"));
+    assert!(scripted(&mut office, &file, &[]).guesses[0].contains("--as row:K1=successor"));
     scripted(&mut office, &file, &["row:K1=successor"]);
     assert_eq!(office.bills("2026-11"), ["王伟 0.00", "王伟东 1,100.00"]);
 }

@@ -214,7 +214,11 @@ impl Copies {
         settings: &Settings,
     ) -> Result<usize, Failure> {
         let name = |index: &usize| printable(&self.verified[*index].name).to_string();
-        let flags = Vec::from_iter(choices.iter().map(|it| format!("--copy {}", name(it))));
+        let flags = Vec::from_iter(
+            choices
+                .iter()
+                .map(|it| wattle_words::shown::option("copy", name(it))),
+        );
         let next = tr!("repeat this command with one of: {}", flags.join(", "));
         if let Some(flag) = flag {
             let named = self.verified.iter().position(|copy| copy.name == flag);

@@ -99,7 +99,7 @@ impl Restore<'_> {
                 "run the following, which fails at the lost node's certificate. Then restore \
                  without --forgot-passphrase, and run it again: wattle recovery replace computer \
                  --url {0} --with {1}",
-                leader.url,
+                shown::value(&leader.url),
                 shown::path(file)
             ),
         ))
