@@ -35,11 +35,12 @@ use std::io::{IsTerminal as _, Write};
 use std::process::ExitCode;
 use std::sync::OnceLock;
 
+use tr::tr;
 use wattle_client::system;
 use wattle_words::language::{self, Language};
 
-use crate::command_line::{Args, dispatch, expansion};
-use crate::shared::files::settings::Settings;
+use crate::command_line::{Args, Command, dispatch, expansion};
+use crate::shared::files::settings::{SETUP_FILE, Settings};
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 
@@ -168,8 +169,29 @@ fn run(args: &Args) -> Result<(), Failure> {
 fn run_into(args: &Args, settings: &Settings, writer: impl Write) -> Result<(), Failure> {
     let mut output = Output::new(args.global.json, writer).verbose(args.global.verbose);
     let result = dispatch::run(args.command.as_ref(), settings, &mut output);
+    let result = result.map_err(|failure| with_start_hint(failure, args, settings));
     shared::changes::review::derived::after_command(settings);
     let returned = settings.return_files_to_owner();
     result.and(returned)?;
     output.finish()
+}
+
+/// Setup's park stops with its window, and no node answers then.
+fn with_start_hint(mut failure: Failure, args: &Args, settings: &Settings) -> Failure {
+    let has_node = settings
+        .data_dir()
+        .is_ok_and(|folder| folder.join(SETUP_FILE).exists());
+    let is_setup = matches!(args.command, Some(Command::Setup(_)));
+
+    if let Failure::Described(told) = &mut failure
+        && told.exit == Exit::Unreachable
+        && has_node
+        && !is_setup
+    {
+        told.next = tr!(
+            "if the park of this computer is stopped, start it with `wattle setup`. Otherwise, {}",
+            told.next
+        );
+    }
+    failure
 }

@@ -119,7 +119,7 @@ fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result
                 stuck = outbox.waiting()?.contains(&event).then_some(key);
                 let text = match &failure {
                     Failure::Described(told) => told.chain.join(": "),
-                    Failure::BrokenPipe => return Err(failure),
+                    Failure::BrokenPipe | Failure::Explained(_) => return Err(failure),
                 };
                 first_failure.get_or_insert(failure);
                 (None, Some(text))

@@ -7,6 +7,25 @@ use crate::closed_port;
 use crate::wording;
 
 #[test]
+fn new_computer_is_welcomed_without_an_error_and_keeps_the_exit_code() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_wattle"));
+    let output = command
+        .env_clear()
+        .env("HOME", folder.path())
+        .output()
+        .unwrap();
+
+    assert!(
+        String::from_utf8(output.stdout)
+            .unwrap()
+            .contains("wattle setup")
+    );
+    assert_eq!(String::from_utf8(output.stderr).unwrap(), "");
+    assert_eq!(output.status.code(), Some(2));
+}
+
+#[test]
 fn invalid_arguments_are_a_usage_error_and_create_no_files() {
     let folder = tempfile::tempdir().unwrap();
     let data_dir = folder.path().join("data");

@@ -40,6 +40,8 @@ pub(crate) enum Exit {
 pub(crate) enum Failure {
     /// The reader closed standard output, which is not reported as an error.
     BrokenPipe,
+    /// The output has said what to do instead, so only the exit code remains.
+    Explained(Exit),
     /// An error to report to the user.
     Described(Box<Diagnostic>),
 }
@@ -138,12 +140,13 @@ impl Failure {
         eprint!("{}", for_stderr(self.to_string()));
         match self {
             Failure::BrokenPipe => ExitCode::SUCCESS,
+            Failure::Explained(exit) => ExitCode::from(*exit as u8),
             Failure::Described(told) => ExitCode::from(told.exit as u8),
         }
     }
 }
 
-/// Shows the chain of causes and the next step, or nothing for a broken pipe.
+/// Shows the chain of causes and the next step, or nothing if there is no error to report.
 impl Display for Failure {
     fn fmt(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
         let Failure::Described(told) = self else {
@@ -352,7 +355,7 @@ mod tests {
     fn into_diagnostic(failure: Failure) -> Diagnostic {
         match failure {
             Failure::Described(told) => *told,
-            Failure::BrokenPipe => panic!("a broken pipe tells nothing"),
+            other => panic!("{other:?} tells nothing"),
         }
     }
 

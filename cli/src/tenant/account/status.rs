@@ -5,7 +5,6 @@ mod text;
 use std::path::PathBuf;
 
 use serde::Serialize;
-use tr::tr;
 use wattle_checks::participant::ParticipantLabel;
 use wattle_checks::price::{PoolHistory, PriceSource};
 use wattle_client::Client;
@@ -27,7 +26,7 @@ use crate::shared::client::park::{
     Park, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY, TREASURER_KEY, open_outbox,
 };
 use crate::shared::files::secret;
-use crate::shared::files::settings::{SETUP_FILE, Settings};
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::roles::first_steps;
@@ -84,12 +83,18 @@ struct Month {
 
 pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     if let Err(failure) = settings.urls() {
-        if !output.is_json() {
-            output.print(&(), |writer| writeln!(writer, "{}", first_steps()))?;
+        if output.is_json() {
+            return Err(failure);
         }
-        return Err(failure);
+        output.print(&(), |writer| write!(writer, "{}", first_steps()))?;
+        // A saved login that cannot be read is an error, but a new computer is not.
+        return Err(if failure.is_usage() {
+            Failure::Explained(Exit::Usage)
+        } else {
+            failure
+        });
     }
-    let park = Park::open(settings).map_err(|failure| with_start_hint(failure, settings))?;
+    let park = Park::open(settings)?;
     output.show_times(park.offset());
     let registry = park.registry()?;
     let key = key(settings)?;
@@ -109,20 +114,6 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
     output.print(&overview, |writer| {
         text::write(writer, &overview, &registry, &park, is_verbose)
     })
-}
-
-/// Setup's park stops with its window, and no node answers then.
-fn with_start_hint(failure: Failure, settings: &Settings) -> Failure {
-    let has_node = settings
-        .data_dir()
-        .is_ok_and(|folder| folder.join(SETUP_FILE).exists());
-    match &failure {
-        Failure::Described(error) if has_node && error.exit == Exit::Unreachable => failure
-            .with_next(tr!(
-                "if the park of this computer is stopped, start it: wattle setup"
-            )),
-        _ => failure,
-    }
 }
 
 fn month(

@@ -196,7 +196,7 @@ impl Failure {
     fn is_outage(&self) -> bool {
         match self {
             Failure::Described(told) => matches!(told.exit, Exit::Unreachable | Exit::NoQuorum),
-            Failure::BrokenPipe => false,
+            Failure::BrokenPipe | Failure::Explained(_) => false,
         }
     }
 }

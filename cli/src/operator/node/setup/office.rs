@@ -118,7 +118,7 @@ impl Setup<'_> {
             let grant = self.json::<Grant>("invite --office", &[format!("--code={code}")]);
             grant.map(Some).map_err(|failure| match failure {
                 Failure::Described(told) => told.chain.join(": "),
-                Failure::BrokenPipe => String::new(),
+                Failure::BrokenPipe | Failure::Explained(_) => String::new(),
             })
         };
 

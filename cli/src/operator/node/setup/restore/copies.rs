@@ -284,6 +284,6 @@ fn places(from: &Path) -> Result<Vec<(String, PathBuf)>, Failure> {
 pub(super) fn cause(failure: &Failure) -> String {
     match failure {
         Failure::Described(told) => told.chain.join(": "),
-        Failure::BrokenPipe => String::new(),
+        Failure::BrokenPipe | Failure::Explained(_) => String::new(),
     }
 }
