@@ -116,11 +116,25 @@ fn links_and_anchors_resolve() {
     assert!(broken.is_empty(), "{broken:#?}");
 }
 
+/// The pages that an index links to.
+fn listed_in(index: &Path) -> Vec<PathBuf> {
+    let text = prose(index);
+    let files = links(&text)
+        .into_iter()
+        .filter_map(|link| link.split('#').next());
+    let pages = files.map(|file| index.parent().unwrap().join(file));
+    pages.map(|page| page.canonicalize().unwrap()).collect()
+}
+
 #[test]
-fn index_lists_every_tutorial_guide_and_explanation() {
-    let docs = root().join("docs");
-    let index = prose(&docs.join("README.md"));
-    let listed: Vec<_> = links(&index).iter().map(|link| docs.join(link)).collect();
+fn short_index_leads_to_every_tutorial_guide_and_explanation_within_two_clicks() {
+    let docs = root().join("docs").canonicalize().unwrap();
+    let mut listed = listed_in(&docs.join("README.md"));
+    assert!(listed.len() <= 30, "{} links", listed.len());
+
+    let indexes = listed.iter().filter(|page| page.ends_with("README.md"));
+    let of_roles = indexes.filter(|page| page.starts_with(docs.join("guides")));
+    listed.extend(Vec::from_iter(of_roles.flat_map(|index| listed_in(index))));
     for section in ["tutorials", "guides", "explanation"] {
         for page in files(&docs.join(section), ".md") {
             assert!(listed.contains(&page), "{} is not listed", page.display());

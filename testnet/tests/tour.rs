@@ -310,11 +310,25 @@ fn the_readme_works_as_typed_into_the_shell() {
     };
 
     let commands = type_transcripts(&mut demo, "README.md");
-    let chinese = blocks("docs/zh/README.md", "sh")[1..3].concat();
+    let chinese = blocks("docs/zh/README.md", "sh")[2..4].concat();
     assert_eq!(Vec::from_iter(chinese.lines()), commands);
 
     demo.enter("exit");
     assert!(demo.process.wait().unwrap().success());
+}
+
+/// `testnet/recovery/buildings` types the guide's commands on separate machines.
+#[test]
+fn the_readmes_add_a_building_with_the_commands_of_its_guide() {
+    let guide = blocks("docs/guides/operator/buildings.md", "sh").concat();
+    for readme in ["README.md", "docs/zh/README.md"] {
+        let block = &blocks(readme, "sh")[1];
+        assert!(block.contains("node join"), "{block}");
+        for line in block.lines() {
+            let command = line.split('#').next().unwrap().trim();
+            assert!(guide.contains(command), "{readme}: {command}");
+        }
+    }
 }
 
 #[test]
