@@ -6,12 +6,13 @@ use std::fmt;
 use std::str::FromStr;
 
 use wattle_formats::metering::BANDS;
+use wattle_market::calendar::DayKind;
 use wattle_market::tariff::{
     Band, BandPrice, BandRange, CalendarTariff, PriceRange, Season, Tariff,
 };
 use wattle_market::units::Price;
 use wattle_words::amount;
-use wattle_words::language::tr;
+use wattle_words::language::{Language, current_language, tr};
 
 const SHARP: u8 = 0;
 const PEAK: u8 = 1;
@@ -30,6 +31,8 @@ pub struct SeasonHours {
     months: Vec<u8>,
     /// The band of each of the 96 intervals.
     bands: Vec<u8>,
+    /// The same on public holidays, if that is stated.
+    holiday: Option<Vec<u8>>,
 }
 
 /// The bands of every month.
@@ -37,6 +40,8 @@ pub struct SeasonHours {
 pub struct Hours {
     /// Each month's place in `days`.
     months: [u8; 12],
+    /// The same for its public holidays.
+    holidays: [u8; 12],
     days: Vec<Vec<u8>>,
 }
 
@@ -48,8 +53,23 @@ impl SeasonHours {
     /// One day's bands for the whole year. `None` unless they are those of 96 intervals.
     pub fn of_day(bands: Vec<u8>) -> Option<SeasonHours> {
         let is_day = bands.len() == text::QUARTERS && bands.iter().all(|it| *it <= DEEP_VALLEY);
-        let months = Vec::new();
-        is_day.then_some(SeasonHours { months, bands })
+        is_day.then_some(SeasonHours {
+            months: Vec::new(),
+            bands,
+            holiday: None,
+        })
+    }
+
+    /// The same hours with those of another day on public holidays, if they differ.
+    #[must_use]
+    pub fn with_holiday(self, holiday: SeasonHours) -> SeasonHours {
+        let holiday = Some(holiday.bands).filter(|bands| *bands != self.bands);
+        SeasonHours { holiday, ..self }
+    }
+
+    /// The band of each interval of a public holiday, if that is stated.
+    pub fn holiday(&self) -> Option<&[u8]> {
+        self.holiday.as_deref()
     }
 
     /// The band of each interval of the day.
@@ -59,20 +79,43 @@ impl SeasonHours {
 
     /// The hours as they can be typed, with each band under the given name.
     pub fn text(&self, name: impl Fn(u8) -> String) -> String {
-        let clock = |quarter: u8| format!("{}:{:02}", quarter / 4, quarter % 4 * 15);
-        let mut ranges = [const { Vec::new() }; BANDS];
-        let mut from = 0;
-        for (until, band) in runs(&self.bands) {
-            ranges[usize::from(band)].push(format!("{}-{}", clock(from), clock(until)));
-            from = until;
-        }
+        let is_uniform = self.bands.iter().all(|band| *band == FLAT);
+        let listed = self
+            .bands
+            .iter()
+            .map(|band| (*band != FLAT || is_uniform).then_some(*band));
+        let ordinary = ranges_text(&Vec::from_iter(listed), &name);
+        let Some(holiday) = &self.holiday else {
+            return ordinary;
+        };
 
-        let is_uniform = self.bands.iter().all(|it| *it == FLAT);
-        let named = (0..).zip(ranges);
-        let named = named.filter(|(band, own)| !own.is_empty() && (*band != FLAT || is_uniform));
-        let parts = named.map(|(band, own)| format!("{} {}", name(band), own.join(" ")));
-        Vec::from_iter(parts).join(", ")
+        let pairs = holiday.iter().zip(&self.bands);
+        let changed = pairs.map(|(band, usual)| (band != usual).then_some(*band));
+        let changes = Some(ranges_text(&Vec::from_iter(changed), &name));
+        let changes = changes.filter(|text| !text.is_empty());
+        let word = text::HOLIDAY_WORDS[usize::from(current_language() == Language::Chinese)];
+        format!(
+            "{ordinary}, {word}: {}",
+            changes.as_deref().unwrap_or(text::NO_CHANGE[0])
+        )
     }
+}
+
+/// Each band with its times, without the intervals that have none.
+fn ranges_text(day: &[Option<u8>], name: impl Fn(u8) -> String) -> String {
+    let clock = |quarter: u8| format!("{}:{:02}", quarter / 4, quarter % 4 * 15);
+    let mut ranges = [const { Vec::new() }; BANDS];
+    let mut from = 0;
+    for (until, band) in runs(day) {
+        if let Some(band) = band {
+            ranges[usize::from(band)].push(format!("{}-{}", clock(from), clock(until)));
+        }
+        from = until;
+    }
+
+    let named = (0..).zip(ranges).filter(|(_, own)| !own.is_empty());
+    let parts = named.map(|(band, own)| format!("{} {}", name(band), own.join(" ")));
+    Vec::from_iter(parts).join(", ")
 }
 
 /// The hours of the day as they can be typed, without the season's months.
@@ -104,8 +147,17 @@ impl Hours {
             }
         }
 
-        let days = seasons.iter().map(|it| it.bands.clone()).collect();
-        Ok(Hours { months, days })
+        let mut days = Vec::from_iter(seasons.iter().map(|season| season.bands.clone()));
+        let mut places = Vec::new();
+        for (place, season) in seasons.iter().enumerate() {
+            places.push(season.holiday.as_ref().map_or(place, |_| days.len()) as u8);
+            days.extend(season.holiday.clone());
+        }
+        Ok(Hours {
+            months,
+            holidays: months.map(|season| places[usize::from(season)]),
+            days,
+        })
     }
 
     /// The band of each interval in a month from 1 to 12.
@@ -124,7 +176,8 @@ impl Hours {
     /// # Errors
     /// If a price is missing, or belongs to a band without hours.
     pub fn tariff(&self, prices: &BandPrices, month: u8) -> Result<CalendarTariff, String> {
-        for band in self.day(month) {
+        let holiday = &self.days[usize::from(self.holidays[usize::from(month - 1)])];
+        for band in self.day(month).iter().chain(holiday) {
             prices.required(*band)?;
         }
         if let Some(band) = prices
@@ -147,8 +200,10 @@ impl Hours {
             })
         };
         let days = self.days.iter().map(|day| runs(day).map(range).collect());
+        let mut months = [self.months; 4];
+        months[DayKind::Holiday as usize] = self.holidays;
         Ok(CalendarTariff {
-            months: [self.months; 4],
+            months,
             days: days.collect::<Result<_, String>>()?,
         })
     }
@@ -215,7 +270,7 @@ fn plain_band(band: u8) -> Band {
 }
 
 /// The end and the band of each run of intervals.
-fn runs(day: &[u8]) -> impl Iterator<Item = (u8, u8)> {
+fn runs<T: Copy + PartialEq>(day: &[T]) -> impl Iterator<Item = (u8, T)> {
     day.chunk_by(|a, b| a == b).scan(0, |end, run| {
         *end += run.len() as u8;
         Some((*end, run[0]))
@@ -278,7 +333,6 @@ impl FromStr for BandPrices {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use wattle_market::calendar::DayKind;
     use wattle_market::interval::DeliveryInterval;
 
     const WINTER: &str = "1,2,12: valley 2:00-6:00 10:00-11:00 14:00-15:00, deep-valley 11:00-14:00, \

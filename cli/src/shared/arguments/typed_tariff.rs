@@ -16,7 +16,8 @@ pub(crate) struct TypedTariff {
     pub(crate) price: Option<BandPrices>,
 
     /// One season's hours, such as "7-9: valley 0:00-8:00, peak 10:00-12:00 14:00-19:00", in
-    /// English or Chinese; other hours are flat; repeatable
+    /// English or Chinese; other hours are flat; may end with "holidays: deep-valley 11:00-15:00";
+    /// repeatable
     #[arg(long, value_name = "HOURS", requires = "price")]
     hours: Vec<SeasonHours>,
 }

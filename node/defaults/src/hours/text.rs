@@ -1,4 +1,5 @@
-//! Reads one season's hours, such as `7-9: valley 0:00-8:00, peak 10:00-12:00 14:00-19:00`.
+//! Reads one season's hours, such as `7-9: valley 0:00-8:00, peak 10:00-12:00 14:00-19:00`. They can
+//! end with what differs on public holidays, as in `holidays: deep-valley 11:00-15:00`.
 
 use std::str::FromStr;
 
@@ -58,6 +59,18 @@ const FILLERS: [&str; 22] = [
 ];
 /// A season's name adds nothing to the months that follow it.
 const SEASON_WORDS: [&str; 6] = ["春", "夏", "秋", "冬", "季", "每年"];
+/// The first two are printed, in English and in Chinese.
+pub(super) const HOLIDAY_WORDS: [&str; 7] = [
+    "holidays",
+    "节假日",
+    "holiday",
+    "法定节假日",
+    "重大节假日",
+    "重大节日",
+    "节日",
+];
+/// Says that holidays have the ordinary hours.
+pub(super) const NO_CHANGE: [&str; 2] = ["none", "无"];
 const DASHES: [&str; 6] = ["-", "–", "—", "~", "至", "到"];
 
 impl FromStr for SeasonHours {
@@ -65,41 +78,73 @@ impl FromStr for SeasonHours {
 
     fn from_str(typed: &str) -> Result<SeasonHours, String> {
         let text = amount::plain(typed).to_lowercase().replace('∶', ":");
-        let mut rest = text.as_str();
-        let mut months = Vec::new();
-        let mut current = None;
-        let mut ranges = Vec::new();
-        let mut names_season = false;
-
-        while !rest.is_empty() {
-            let unknown = || tr!("cannot read the hours at {}", format!("{rest:?}"));
-            if let Some((band, after)) = band(rest) {
-                (current, rest) = (Some(band), after);
-            } else if let Some(after) = skip(rest, &FILLERS) {
-                rest = after;
-            } else if let Some(after) = skip(rest, &SEASON_WORDS).filter(|_| current.is_none()) {
-                names_season |= !rest.starts_with('每');
-                rest = after;
-            } else if let Some(band) = current {
-                let (from, until, after) = time_range(rest).ok_or_else(unknown)?;
-                ranges.push((band, quarter(&from)?, quarter(&until)?));
-                rest = after;
-            } else {
-                rest = month_range(rest, &mut months).ok_or_else(unknown)?;
-            }
-        }
-
-        if names_season && months.is_empty() {
+        let clause = text
+            .char_indices()
+            .find_map(|(at, _)| Some((&text[..at], skip(&text[at..], &HOLIDAY_WORDS)?)));
+        let (months, ranges) = season(clause.map_or(&text, |(ordinary, _)| ordinary))?;
+        if ranges.is_empty() && clause.is_some() {
             return Err(tr!(
-                "add the months of this season, as in 7-9: peak 10:00-12:00"
+                "give the ordinary hours first, as in: valley 0:00-8:00, peak 16:00-22:00, \
+                 holidays: deep-valley 11:00-15:00"
             ));
         }
 
-        months.sort_unstable();
+        let bands = day(ranges, &[FLAT; QUARTERS])?;
+        let holiday = clause.map(|(_, changes)| holiday(changes, &bands));
         Ok(SeasonHours {
             months,
-            bands: day(ranges)?,
+            holiday: holiday.transpose()?,
+            bands,
         })
+    }
+}
+
+/// A band, its first interval and the interval after its last.
+type Range = (u8, u8, u8);
+
+/// The months that a text names, and its ranges.
+fn season(text: &str) -> Result<(Vec<u8>, Vec<Range>), String> {
+    let mut rest = text;
+    let mut months = Vec::new();
+    let mut current = None;
+    let mut ranges = Vec::new();
+    let mut names_season = false;
+
+    while !rest.is_empty() {
+        let unknown = || tr!("cannot read the hours at {}", format!("{rest:?}"));
+        if let Some((band, after)) = band(rest) {
+            (current, rest) = (Some(band), after);
+        } else if let Some(after) = skip(rest, &FILLERS) {
+            rest = after;
+        } else if let Some(after) = skip(rest, &SEASON_WORDS).filter(|_| current.is_none()) {
+            names_season |= !rest.starts_with('每');
+            rest = after;
+        } else if let Some(band) = current {
+            let (from, until, after) = time_range(rest).ok_or_else(unknown)?;
+            ranges.push((band, quarter(&from)?, quarter(&until)?));
+            rest = after;
+        } else {
+            rest = month_range(rest, &mut months).ok_or_else(unknown)?;
+        }
+    }
+
+    if names_season && months.is_empty() {
+        return Err(tr!(
+            "add the months of this season, as in 7-9: peak 10:00-12:00"
+        ));
+    }
+    months.sort_unstable();
+    Ok((months, ranges))
+}
+
+/// An ordinary day with the changes of a holiday.
+fn holiday(changes: &str, ordinary: &[u8]) -> Result<Vec<u8>, String> {
+    if NO_CHANGE.contains(&changes.trim_matches([':', ' '])) {
+        return Ok(ordinary.to_vec());
+    }
+    match season(changes)? {
+        (months, ranges) if months.is_empty() => day(ranges, ordinary),
+        _ => Err(tr!("cannot read the hours at {}", format!("{changes:?}"))),
     }
 }
 
@@ -165,8 +210,9 @@ fn digits(text: &str) -> Option<(&str, &str)> {
     Some(text.split_at(end.unwrap_or(text.len()))).filter(|(it, _)| !it.is_empty())
 }
 
-/// The band of each interval. A sharp peak may lie within a peak, a deep valley within a valley.
-fn day(mut ranges: Vec<(u8, u8, u8)>) -> Result<Vec<u8>, String> {
+/// The band of each interval, or that of `others` where no range gives one. A sharp peak may lie
+/// within a peak, and a deep valley within a valley.
+fn day(mut ranges: Vec<Range>, others: &[u8]) -> Result<Vec<u8>, String> {
     if ranges.is_empty() || ranges.iter().any(|(_, from, until)| from == until) {
         return Err(tr!(
             "expected hours such as: 7-9: valley 0:00-8:00, peak 10:00-12:00 14:00-19:00"
@@ -192,5 +238,6 @@ fn day(mut ranges: Vec<(u8, u8, u8)>) -> Result<Vec<u8>, String> {
             }
         }
     }
-    Ok(day.map(|band| band.unwrap_or(FLAT)).to_vec())
+    let bands = day.into_iter().zip(others);
+    Ok(bands.map(|(band, other)| band.unwrap_or(*other)).collect())
 }
