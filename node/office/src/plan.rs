@@ -41,7 +41,7 @@ pub mod tenants;
 pub mod utility_bill;
 pub mod utility_lines;
 
-pub use history::Usage;
+pub use history::{Usage, interval_energies};
 
 use serde::Serialize;
 use wattle_formats::event::Action;

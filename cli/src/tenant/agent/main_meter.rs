@@ -1,11 +1,12 @@
 //! The park's load as the landlord's battery sees it: the main meter without the battery's flows.
 
 use tr::tr;
-use wattle_client::api::{MeasuredInterval, MeterRegisters, Registry};
-use wattle_formats::registration::{MeterId, MeterKind, Ratio};
+use wattle_client::api::{MeasuredInterval, Registry};
+use wattle_formats::registration::{MeterId, MeterKind};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
+use wattle_office::plan::interval_energies;
 use wattle_ordered::Map;
 
 use crate::shared::client::park::Park;
@@ -48,7 +49,7 @@ pub(super) fn read(
     let client = park.private_client(park.reader_key()?);
     let curve = |meter: MeterId, kind: MeterKind| -> Result<Curve, Failure> {
         let reported = if_available(registers(&client, meter, (from.minus(1), now)))?;
-        let energies = energies(&reported.ok_or_else(forbidden)?);
+        let energies = interval_energies(&reported.ok_or_else(forbidden)?);
         let first = energies.keys().next().copied();
         Ok(Curve {
             kind,
@@ -139,34 +140,6 @@ fn measured(curves: &[Curve], interval: DeliveryInterval) -> Option<MeasuredInte
     })
 }
 
-/// The rise between adjacent registers, or else the reported interval energy.
-fn energies(reported: &MeterRegisters) -> Map<DeliveryInterval, i64> {
-    let stated = reported.billing.iter().flat_map(|it| &it.energies);
-    let mut energies: Map<_, _> = stated.map(|it| (it.interval, it.energy.0)).collect();
-    for (before, after) in reported
-        .registers
-        .iter()
-        .zip(reported.registers.iter().skip(1))
-    {
-        let at = after.interval;
-        let segment = reported.segments.iter().rfind(|it| it.from <= at);
-        let ratio = segment.map_or(Ratio::ONE, |it| Ratio {
-            numerator: it.numerator,
-            denominator: it.denominator,
-        });
-        // A reset or a new meter starts with a register of its own.
-        let restarted = segment.filter(|it| it.from == at);
-        let opening = restarted.map_or(before.register, |it| it.start);
-        let rise = i64::try_from(ratio.primary(after.register) - ratio.primary(opening));
-        if let Ok(rise @ 0..) = rise
-            && before.interval.next() == at
-        {
-            energies.insert(at, rise);
-        }
-    }
-    energies
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -189,7 +162,7 @@ mod tests {
                 "reads": [], "energies": [{ "interval": 11, "energy": 55 }], "prorated": false,
             },
         });
-        let energies = energies(&serde_json::from_value(reported).unwrap());
+        let energies = interval_energies(&serde_json::from_value(reported).unwrap());
         let energies = Vec::from_iter(energies.iter().map(|(at, energy)| (at.0, *energy)));
         assert_eq!(energies, [(10, 800), (11, 55), (13, 300), (14, 200)]);
     }

@@ -7,6 +7,7 @@ use wattle_formats::event::Reading;
 use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::{MeterId, MeterKind, Ratio};
 use wattle_market::interval::DeliveryInterval;
+use wattle_ordered::Map;
 use wattle_words::shown;
 
 use super::{Doubt, DoubtCode};
@@ -43,6 +44,35 @@ pub(crate) fn total(read: &BillingRead) -> Reading {
         interval: read.interval,
         register: read.register,
     }
+}
+
+/// The watt-hours of each measured interval: the rise between adjacent registers, or else the
+/// reported interval energy.
+pub fn interval_energies(reported: &MeterRegisters) -> Map<DeliveryInterval, i64> {
+    let stated = reported.billing.iter().flat_map(|it| &it.energies);
+    let mut energies: Map<_, _> = stated.map(|it| (it.interval, it.energy.0)).collect();
+    for (before, after) in reported
+        .registers
+        .iter()
+        .zip(reported.registers.iter().skip(1))
+    {
+        let at = after.interval;
+        let segment = reported.segments.iter().rfind(|it| it.from <= at);
+        let ratio = segment.map_or(Ratio::ONE, |it| Ratio {
+            numerator: it.numerator,
+            denominator: it.denominator,
+        });
+        // A reset or a new meter starts with a register of its own.
+        let restarted = segment.filter(|it| it.from == at);
+        let opening = restarted.map_or(before.register, |it| it.start);
+        let rise = i64::try_from(ratio.primary(after.register) - ratio.primary(opening));
+        if let Ok(rise @ 0..) = rise
+            && before.interval.next() == at
+        {
+            energies.insert(at, rise);
+        }
+    }
+    energies
 }
 
 /// Primary energy over a period.
