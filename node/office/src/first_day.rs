@@ -12,7 +12,6 @@ use crate::Park;
 use crate::checklist::Month;
 use crate::entry::tariff;
 use crate::plan::derive::tariff_at;
-use crate::plan::pass_on;
 
 /// The state of each step that comes before the first readings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,18 +64,6 @@ pub(crate) fn has_assumed_prices(month: LocalMonth, park: Park<'_>) -> bool {
         .iter()
         .any(|it| it.surcharge.is_some());
     (is_first || had_utility_prices) && tariff.is_some_and(|it| is_default(it, month, park))
-}
-
-/// Whether a tenant's energy has built-in prices that are not those of its province and month.
-pub(crate) fn pays_default_tariff(
-    tenant: ParticipantId,
-    month: LocalMonth,
-    park: Park<'_>,
-) -> bool {
-    let last = IntervalRange::of_month(month, park.offset()).last;
-    let tariffs = points_of(tenant, park).map(|point| park.registry.lease(point, last).tariff);
-    let mut versions = tariffs.filter_map(|id| tariff_at(id, last, park.registry));
-    pass_on::can_bill_at_prices(month, park) && versions.any(|it| is_default(it, month, park))
 }
 
 /// Whether one of a tenant's plants earns the feed-in price with which parks of its province start.

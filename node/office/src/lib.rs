@@ -12,6 +12,7 @@
 //! * [`review`] stands between every plan and its signature.
 //! * `records` answers the planners from a ledger, for a node and for tests.
 //! * [`readings`], [`bank`] and [`utility_bill`] compare inputs with the ledger.
+//! * [`price_basis`] finds where a month's prices come from.
 //! * [`layout`] collects the questions about a file, and [`values`] parses typed values.
 //! * [`upload`] previews a file from a browser, and [`entry`] reviews a form.
 //! * [`checklist`], [`bills`] and [`directory`] are the models of the office's lists.
@@ -36,6 +37,7 @@ pub mod layout;
 pub mod limits;
 mod park;
 pub mod plan;
+pub mod price_basis;
 pub mod province;
 pub mod readings;
 #[cfg(feature = "correction")]

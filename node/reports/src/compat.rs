@@ -6,6 +6,27 @@ pub(crate) mod energy {
     pub use crate::energy::{EnergyTotal as Bought, PurchasesAndSales as BothWays};
 }
 
+mod invoice {
+    use crate::invoice::Bill;
+    use crate::price_basis::PriceBasis;
+
+    impl Bill {
+        /// Makes a draft say that its tariff, or its feed-in price, is one that nobody has stated.
+        #[deprecated(note = "use `with_price_basis`")]
+        #[must_use]
+        pub fn with_default_prices(
+            self,
+            has_default_tariff: bool,
+            has_default_feed_in: bool,
+        ) -> Bill {
+            let basis = has_default_tariff.then_some(PriceBasis::Unstated {
+                has_foreign_hours: false,
+            });
+            self.with_price_basis(basis.unwrap_or_default(), has_default_feed_in)
+        }
+    }
+}
+
 pub(crate) mod root {
     pub use crate::enable_translation as speaks_here;
 }

@@ -47,6 +47,7 @@ use crate::energy::{self, PurchasesAndSales};
 use crate::estimates::Estimates;
 use crate::footprint::Footprint;
 use crate::payment::Date;
+use crate::price_basis::PriceBasis;
 use crate::sheet::{Cell, Sheet};
 use crate::trading::{MonthTerms, Purchases};
 pub(crate) use document::charges;
@@ -384,15 +385,14 @@ impl Bill {
         }
     }
 
-    /// Makes a draft say that its tariff, or its feed-in price, is one that nobody has stated.
+    /// Makes a draft say where its retail prices come from, and whether nobody has stated its
+    /// feed-in price.
     #[must_use]
-    pub fn with_default_prices(
-        mut self,
-        has_default_tariff: bool,
-        has_default_feed_in: bool,
-    ) -> Bill {
+    pub fn with_price_basis(mut self, basis: PriceBasis, has_default_feed_in: bool) -> Bill {
         let has = |kind| self.draft.is_some() && self.items.iter().any(|it| it.kind == kind);
-        self.formulas.has_default_tariff = has_default_tariff && has(LineKind::GridEnergy);
+        if self.draft.is_some() {
+            self.formulas.price_basis = basis;
+        }
         self.formulas.has_default_feed_in = has_default_feed_in && has(LineKind::FeedIn);
         self
     }

@@ -35,6 +35,7 @@ pub mod overview;
 pub mod park;
 pub mod payment;
 pub mod payment_code;
+pub mod price_basis;
 pub mod quote;
 pub mod receivables;
 pub mod reconciliation;

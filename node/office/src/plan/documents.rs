@@ -8,8 +8,7 @@ use wattle_reports::invoice::{Bill, Provisional};
 use wattle_reports::markup::Markup;
 use wattle_reports::trading::needs_intervals;
 
-use crate::first_day;
-use crate::{Park, documents};
+use crate::{Park, documents, first_day, price_basis};
 
 /// A customer's closed bill for a month, or else its draft.
 #[derive(Debug)]
@@ -65,9 +64,12 @@ impl<'a> BillSource<'a> {
             lines,
         )?;
 
-        Some(bill.with_default_prices(
-            is_draft && first_day::pays_default_tariff(id, month, park),
-            is_draft && first_day::earns_default_feed_in(id, month, park),
+        if !is_draft {
+            return Some(bill);
+        }
+        Some(bill.with_price_basis(
+            price_basis::of_bills(Some(id), month, park),
+            first_day::earns_default_feed_in(id, month, park),
         ))
     }
 }

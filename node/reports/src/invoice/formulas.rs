@@ -15,6 +15,7 @@ use wattle_words::shown;
 use super::Bill;
 use super::provisional_share::ProvisionalShare;
 use crate::leases::{average_formula, fixed_price};
+use crate::price_basis::PriceBasis;
 use crate::shared_energy;
 
 /// What the formulas need from the registry. They become sentences only when a bill is rendered.
@@ -26,10 +27,8 @@ pub(super) struct FormulaInputs {
     balance: Option<LossBalance>,
     /// Whether the month shares energy that this draft does not include.
     pub(super) awaits_share: bool,
-    /// Whether the draft's prices will be replaced by those of the utility's bill.
-    awaits_prices: bool,
-    /// Whether the draft has built-in prices that are not those of its month.
-    pub(super) has_default_tariff: bool,
+    /// Where a draft's prices come from.
+    pub(super) price_basis: PriceBasis,
     pub(super) has_default_feed_in: bool,
     pub(super) contracted_w: BTreeMap<PointId, u32>,
     pub(super) fees: BTreeMap<PointId, Money>,
@@ -44,7 +43,6 @@ impl Bill {
             share: self.share(registry),
             balance: registry.loss_balance_of(self.month()),
             awaits_share: self.awaits_share(registry),
-            awaits_prices: self.draft.is_some() && registry.awaits_utility_prices(self.month()),
             registers_from: registry
                 .leases()
                 .and_then(|it| Some(it.registers_from?.max(it.from))),
@@ -82,18 +80,7 @@ impl Bill {
         all.extend(self.demand_deductions());
         let share = self.formulas.share;
         all.extend(share.map(|(shared, _)| shared_energy::rate_formula(&shared)));
-        if self.formulas.awaits_prices {
-            all.push(tr!(
-                "The tariff's prices are provisional. The utility's bill sets them after the \
-                 month's end."
-            ));
-        }
-        if self.formulas.has_default_tariff && !self.formulas.awaits_prices {
-            all.push(tr!(
-                "These prices are Wattle's defaults, which have expired or are only assumed. The \
-                 office has yet to enter those of this month."
-            ));
-        }
+        all.extend(self.formulas.price_basis.sentence(self.month()));
         if self.formulas.has_default_feed_in {
             all.push(tr!(
                 "The feed-in price is Wattle's default. The office has not stated what the utility \
