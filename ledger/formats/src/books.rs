@@ -33,6 +33,7 @@ pub use legacy::EarlierMarket;
 pub use months::{Books, net_use_by_point};
 pub use movements::{ChargeKind, movements};
 pub use observed::{AwaitedReadings, Observed};
+pub use reconciliation::bands::{BandComparison, MisplacedEnergy};
 pub use reconciliation::bill_check::{BillCheck, BillException, MovedBand};
 pub use reconciliation::change::{Change, ChangeKind};
 pub use reconciliation::check::{Check, CheckCode, CheckOutcome, CheckPart, MissingInput};

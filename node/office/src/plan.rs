@@ -6,6 +6,7 @@
 
 pub mod adoption;
 pub mod approval;
+pub(crate) mod band_check;
 mod compat;
 pub mod contract;
 pub mod correction;
@@ -75,6 +76,8 @@ pub struct Plan {
     pub(crate) derived: Vec<derive::Derived>,
     /// The collateral that orders would add.
     pub(crate) collateral: Option<Money>,
+    /// The note that a trade is compared with another month's prices.
+    pub(crate) price_note: Option<String>,
 }
 
 /// A possible mistake. It is a question on a terminal or a page.
@@ -200,6 +203,12 @@ pub enum DoubtCode {
     RowPayer,
     /// A guess leaves a billing sheet's column of numbers unbilled.
     ColumnRole,
+    /// An order or a contract would trade while nobody has stated the retail prices.
+    UnstatedPrices,
+    /// The energy in a utility bill's bands does not fit their hours.
+    MisplacedEnergy,
+    /// Losses are to be shared, although nothing can measure them.
+    UnmeasuredLosses,
 }
 
 impl DoubtCode {

@@ -21,7 +21,8 @@ pub(crate) struct BillLinesOptions {
     #[arg(long, value_name = "PRICES")]
     price: Option<BandPrices>,
 
-    /// The utility's hours, as its bill prints them [default: those of the last bill or the tariff]
+    /// The utility's hours, as its bill prints them, and then any such as "holidays: deep-valley
+    /// 11:00-15:00" [default: those of the last bill or the tariff]
     #[arg(long, value_name = "HOURS")]
     hours: Option<SeasonHours>,
 

@@ -18,11 +18,12 @@ use wattle_words::moment;
 
 use super::tenants::dated;
 use super::utility_bill::{self, UtilityBillRequest};
-use super::{Plan, Refusal, shared_energy, utility_lines};
+use super::{Plan, Refusal, band_check, shared_energy, utility_lines};
 use crate::{Park, Records};
 pub(crate) use capacity::{has_stated_ratings, is_exempt, paying_for_assumed};
 use costs::{Bearer, ChosenBill, Cost};
 pub use findings::findings;
+pub(crate) use prices::tariff_prices;
 pub use prices::{can_bill_at_prices, has_trades};
 
 /// The office's choices from a month on. An omitted one stays as it is.
@@ -156,6 +157,10 @@ pub(crate) fn follow_up(
         choices,
     };
     let mut plan = utility_lines::examine(&chosen, &request.bill, purchases, park)?;
+    let registers = |meter, period| records.registers(meter, period);
+    let misplaced = band_check::misplaced_energy(&chosen, park, &registers);
+    plan.doubts
+        .extend(band_check::doubt(&chosen, misplaced, park));
     if !is_open {
         plan.actions = utility_lines::actions(&chosen, park);
         return Ok(BillPlan {

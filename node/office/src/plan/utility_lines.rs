@@ -14,7 +14,8 @@ use wattle_words::{moment, shown};
 
 use super::derive::tariff_at;
 use super::{Doubt, DoubtCode, Plan, Refusal};
-use crate::{Park, province};
+use crate::Park;
+use crate::price_basis::{self, FOREIGN_HOURS};
 
 /// The highest plausible price, in micro-yuan per kW or kVA.
 const BASIC_PRICE_MAX: i64 = 150_000_000;
@@ -45,21 +46,31 @@ pub(crate) fn latest(month: LocalMonth, park: Park<'_>) -> Option<&UtilityLines>
 pub fn proposed_hours(month: LocalMonth, park: Park<'_>) -> Option<SeasonHours> {
     let stated = latest(month, park).and_then(|lines| {
         let hours = workday(lines)?;
-        let differs = tariff_hours(lines.month, park).as_ref() != Some(&hours);
-        (differs || lines.month == month).then_some(hours)
+        if lines.month == month {
+            let holiday = SeasonHours::of_day(day(lines, month, DayKind::Holiday))?;
+            return Some(hours.with_holiday(holiday));
+        }
+        Some(hours).filter(|hours| tariff_hours(lines.month, park).as_ref() != Some(hours))
     });
-    let (_, last) = moment::of_month(month, park.offset())?;
-    let is_known = !province::lacks_hours(park.registry, last);
-    stated.or_else(|| tariff_hours(month, park).filter(|_| is_known))
+    stated.or_else(|| tariff_hours(month, park))
 }
 
-/// States the hours of the bands. Those of the park's tariff keep its holidays.
+/// States the hours of the bands. Those of the park's tariff keep its seasons and holidays. Hours
+/// for holidays apply to this month alone, because most provinces give them to some holidays only.
 pub fn set_hours(lines: &mut UtilityLines, hours: &SeasonHours, park: Park<'_>) {
     let is_tariff = |it: SeasonHours| it.bands() == hours.bands();
-    let of_tariff = tariff_bands(lines.month, park)
-        .filter(|_| tariff_hours(lines.month, park).is_some_and(is_tariff));
-    let windows = of_tariff.and_then(Bands::windows);
-    let windows = windows.or_else(|| bands::program(|_, _| Some(hours.bands().to_vec())));
+    let of_tariff = tariff_bands(lines.month, park).filter(|bands| {
+        tariff_hours(lines.month, park).is_some_and(is_tariff) && bands.windows().is_some()
+    });
+
+    let windows = bands::program(|month, kind| {
+        let is_own = kind == DayKind::Holiday && month.0 % 12 == lines.month.0 % 12;
+        match (hours.holiday().filter(|_| is_own), of_tariff) {
+            (Some(holiday), _) => Some(holiday.to_vec()),
+            (None, Some(bands)) => bands.day(month, kind),
+            (None, None) => Some(hours.bands().to_vec()),
+        }
+    });
     lines.windows = windows.unwrap_or_default();
 }
 
@@ -86,10 +97,12 @@ fn tariff_hours(month: LocalMonth, park: Park<'_>) -> Option<SeasonHours> {
     SeasonHours::of_day(tariff_bands(month, park)?.day(month, DayKind::Workday)?)
 }
 
+/// `None` while the tariff has another province's hours.
 fn tariff_bands(month: LocalMonth, park: Park<'_>) -> Option<Bands<'_>> {
     let (_, last) = moment::of_month(month, park.offset())?;
     let tariff = tariff_at(TARIFF, last, park.registry)?;
-    Some(Bands::of(tariff, park.registry))
+    let basis = price_basis::of_tariff(TARIFF, last, park.registry, park.offset());
+    (basis != FOREIGN_HOURS).then(|| Bands::of(tariff, park.registry))
 }
 
 /// The preview and doubts of a bill whose charges for purchases are `purchases`, in nano-yuan.
@@ -153,7 +166,10 @@ pub(super) fn check(lines: &UtilityLines, bill: &UtilityBill) -> Result<(), Refu
     match used.find(|(band, _)| lines.windows.iter().all(|it| it.band != *band)) {
         Some((band, _)) => Err(Refusal::new(
             tr!("the {} has a total but no hours", bands::name(band)),
-            tr!("give the utility's hours, as its bill prints them"),
+            tr!(
+                "give the utility's hours as its bill prints them. If only holidays have that \
+                 band, add it at the end, as in “holidays: deep-valley 11:00-15:00”"
+            ),
         )),
         None => Ok(()),
     }

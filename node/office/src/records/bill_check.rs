@@ -10,6 +10,7 @@ mod point;
 use std::collections::BTreeMap;
 
 use wattle_checks::reconciliation;
+use wattle_client::api::Extent;
 use wattle_formats::bill::{Bill, BilledMeter, LineKind, Section};
 use wattle_formats::books::{
     BillCheck, BillException, Books, CheckOutcome, Reconciliation, narrow,
@@ -23,7 +24,9 @@ use wattle_state::State;
 use wattle_state::billing::MonthDraft;
 use wattle_words::moment::of_month;
 
+use super::registers_of;
 use crate::Park;
+use crate::plan::band_check::misplaced_energy;
 use energy::{Cost, Pricer};
 use point::{PointMeters, PointMonth};
 
@@ -46,6 +49,10 @@ pub fn reconcile_drafts(
                 .map(|bill| calculation.check(bill))
                 .collect();
         }
+
+        let registers = |meter, period| registers_of((state, Extent::default()), meter, period);
+        let lines = month.utility_lines.as_ref();
+        month.misplaced_energy = lines.and_then(|lines| misplaced_energy(lines, park, &registers));
     }
     all
 }

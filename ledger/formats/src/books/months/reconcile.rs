@@ -316,6 +316,7 @@ impl<'a> Reconciler<'a> {
             solar,
             reading_period: own.reading_period(),
             bills: Vec::new(),
+            misplaced_energy: None,
             earlier_demands: if is_draft {
                 own.earlier_demands()
             } else {

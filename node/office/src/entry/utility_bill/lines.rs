@@ -27,7 +27,10 @@ pub(super) fn inputs(month: LocalMonth, last: Option<&UtilityLines>, park: Park<
     let name = |band: u8| BAND_NAMES[usize::from(band)][usize::from(is_chinese)].to_owned();
     let proposed = utility_lines::proposed_hours(month, park);
     let hint = match proposed {
-        Some(_) => tr!("Compare them with the bill. All other hours are flat."),
+        Some(_) => tr!(
+            "Compare them with the bill. All other hours are flat. If holidays differ, add: \
+             holidays: deep-valley 11:00-15:00"
+        ),
         None => tr!(
             "Your region's hours are not built in. Copy them from the bill, such as: peak \
              8:00-11:00 17:00-22:00, valley 0:00-8:00"

@@ -126,7 +126,7 @@ fn check_prices(lines: &UtilityLines) -> Result<(), Refusal> {
 /// into the previous month, so a band that only that month has keeps its price.
 fn tariff(lines: &UtilityLines, added: Price, park: Park<'_>) -> (CalendarTariff, NamedDays) {
     let previous = LocalMonth(lines.month.0.saturating_sub(1));
-    let earlier = earlier_prices(previous, park);
+    let earlier = tariff_prices(previous, park);
     let price = |band: u8, month: LocalMonth| {
         let is_printed = lines.prices[usize::from(band)].is_some();
         let kept = earlier[usize::from(band)].filter(|_| month == previous && !is_printed);
@@ -161,7 +161,7 @@ fn tariff(lines: &UtilityLines, added: Price, park: Park<'_>) -> (CalendarTariff
 }
 
 /// What tenants paid in each band of a month, if the park billed it.
-fn earlier_prices(month: LocalMonth, park: Park<'_>) -> [Option<Price>; BANDS] {
+pub(crate) fn tariff_prices(month: LocalMonth, park: Park<'_>) -> [Option<Price>; BANDS] {
     let period = billed_period(month, park);
     let version = tariff_at(TARIFF, period.last, park.registry).filter(|_| period.length() > 0);
 
