@@ -1,9 +1,7 @@
 //! What a new park has entered before its first bills.
 
-use wattle_client::api::RegisteredTariff;
 use wattle_defaults::park::TERMS;
-use wattle_defaults::province::{self, Province};
-use wattle_defaults::published;
+use wattle_defaults::province::Province;
 use wattle_formats::registration::{ParticipantId, Point};
 use wattle_market::interval::{IntervalRange, LocalMonth};
 use wattle_reports::account::Customer;
@@ -12,6 +10,7 @@ use crate::Park;
 use crate::checklist::Month;
 use crate::entry::tariff;
 use crate::plan::derive::tariff_at;
+use crate::price_basis::is_placeholder;
 
 /// The state of each step that comes before the first readings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,7 +42,9 @@ impl FirstDay {
         let mut payments = customers.iter().flat_map(Customer::payments);
         let steps = FirstDay {
             has_payee: customers.iter().all(|it| it.payee_warning().is_none()),
-            has_prices: !tariffs.values().any(|it| is_default(it, month.month, park)),
+            has_prices: !tariffs
+                .values()
+                .any(|version| is_placeholder(version, month.month, registry)),
             has_tenants: !registry.meters.is_empty(),
             has_main_meter: !registry.boundary.is_empty(),
             has_balances: payments.any(|it| it.is_opening()),
@@ -63,7 +64,8 @@ pub(crate) fn has_assumed_prices(month: LocalMonth, park: Park<'_>) -> bool {
         .utility_lines()
         .iter()
         .any(|it| it.surcharge.is_some());
-    (is_first || had_utility_prices) && tariff.is_some_and(|it| is_default(it, month, park))
+    (is_first || had_utility_prices)
+        && tariff.is_some_and(|version| is_placeholder(version, month, park.registry))
 }
 
 /// Whether one of a tenant's plants earns the feed-in price with which parks of its province start.
@@ -99,24 +101,4 @@ pub(crate) fn earns_default_feed_in(
 fn points_of(tenant: ParticipantId, park: Park<'_>) -> impl Iterator<Item = &Point> {
     let points = park.registry.points.iter().map(|row| &row.point);
     points.filter(move |point| point.participant == tenant)
-}
-
-/// Whether a tariff has assumed prices, or a built-in table of another month or province.
-fn is_default(tariff: &RegisteredTariff, month: LocalMonth, park: Park<'_>) -> bool {
-    let plain = tariff.prices.as_ref();
-    let by_calendar = tariff.by_calendar.as_ref();
-    if plain.and_then(Province::of_founding_tariff).is_some()
-        || by_calendar.is_some_and(province::has_assumed_prices)
-    {
-        return true;
-    }
-
-    let table = match by_calendar {
-        Some(prices) => published::resembling(prices).filter(|it| it.has_prices_of(prices)),
-        None => plain.and_then(published::by_workdays),
-    };
-    let own = Province::of_factor(&park.registry.factor);
-    table.is_some_and(|table| {
-        table.month() != Some(month) || own.is_some_and(|it| it.name != table.province())
-    })
 }

@@ -21,14 +21,6 @@ pub fn recognize(row: &RegisteredTariff) -> Option<&'static PublishedTariff> {
     }
 }
 
-/// Whether a park outside Shanghai still has the table with which parks start.
-pub(crate) fn lacks_hours(registry: &Registry, at: DeliveryInterval) -> bool {
-    let default = park::tariff().province();
-    let table = tariff_at(TARIFF, at, registry).and_then(recognize);
-    table.is_some_and(|it| it.province() == default)
-        && Province::of_factor(&registry.factor).is_some_and(|it| it.name != default)
-}
-
 /// Says so if the park's tariff has the hours of another province than its emission factor. A
 /// province without built-in hours can share them with any but the one that new parks start with.
 pub(crate) fn foreign_hours(
@@ -51,7 +43,8 @@ pub(crate) fn foreign_hours(
     })
 }
 
-/// The emission factor or the hours that do not fit the park's prices, if any.
+/// The emission factor that does not fit the park's prices, if any. A park that still has the table
+/// with which parks start has unstated prices instead (see [`crate::price_basis`]).
 pub fn mismatch(registry: &Registry, now: DeliveryInterval, offset: i16) -> Option<Problem> {
     let of_factor = Province::of_factor(&registry.factor)?;
     let tariff = tariff_at(TARIFF, now, registry)?;
@@ -66,15 +59,7 @@ pub fn mismatch(registry: &Registry, now: DeliveryInterval, offset: i16) -> Opti
         .filter(|_| !possible.contains(&of_factor))?;
 
     if other.name == park::tariff().province() && has_price(&of_factor) {
-        let what = tr!(
-            "tariff {0} has Shanghai's hours, but the park is in {1}",
-            TARIFF,
-            of_factor.name
-        );
-        return Some(Problem::new(
-            what,
-            format!("wattle registrar tariff set {TARIFF} --hours HOURS --price PRICES"),
-        ));
+        return None;
     }
 
     let what = tr!(

@@ -231,7 +231,11 @@ impl<'a> DraftReport<'a> {
             && !has_wrong_bill
             && !has_excess
         {
-            document.text(tr!("No reading or price is missing or doubtful."));
+            // Only the reconciliation compares the prices with the utility's bill.
+            document.text(match self.reconciliation {
+                Some(_) => tr!("No reading or price is missing or doubtful."),
+                None => tr!("No reading is missing or doubtful."),
+            });
         }
         for code in failed {
             document.text(tr!(

@@ -86,7 +86,12 @@ pub(super) fn show(
         Err(ClientError::Problem(problem)) if problem.status == 403 => None,
         other => with_own_limit(other?.flatten(), park.settings)?,
     };
-    let mut remarks = Vec::new();
+    let tenant = match &draft.positions[..] {
+        [own] if reconciled.is_none() => Some(own.participant),
+        _ => participant,
+    };
+    let office = park.office(registry);
+    let mut remarks = approval::price_remarks(month, reconciled.as_ref(), tenant, office);
     if reconciled.is_some() {
         let derived = derived::missing(park, registry, &park.reader_key()?)?;
         let all = problems(
@@ -100,21 +105,12 @@ pub(super) fn show(
             registry,
         )?
         .1;
-        remarks.extend(
-            all.into_iter()
-                .filter(Warning::is_about_inputs)
-                .map(|it| it.text),
-        );
-        remarks.extend(sharing_remarks(
-            month,
-            reconciled.as_ref(),
-            park.office(registry),
-        ));
+        remarks = input_remarks(month, reconciled.as_ref(), &all, office);
         let findings = reconciled
             .iter()
-            .flat_map(|it| pass_on::findings(it, park.office(registry)));
+            .flat_map(|own| pass_on::findings(own, office));
         remarks.extend(findings);
-        warn_without_payee(&client, park.office(registry), output)?;
+        warn_without_payee(&client, office, output)?;
     }
     let report = DraftReport::new(&draft, month, &registry.participants, park.offset());
     let report = report.reconciled(reconciled.as_ref()).with_remarks(remarks);
@@ -141,14 +137,18 @@ fn warn_without_payee(
     Ok(())
 }
 
-/// What could not be measured, and so is left out of a month's shared energy.
-fn sharing_remarks(
+/// The problems that no flag or check reports, and what could not be measured and so is left out
+/// of the month's shared energy.
+fn input_remarks(
     draft: &DraftMonth,
     reconciled: Option<&Reconciliation>,
+    problems: &[Warning],
     park: wattle_office::Park<'_>,
 ) -> Vec<String> {
-    let measured = reconciled.and_then(|it| shared_energy::measure(draft, it, park));
-    measured.map(|(_, remarks)| remarks).unwrap_or_default()
+    let mut remarks = approval::input_remarks(draft, reconciled, problems, park);
+    let measured = reconciled.and_then(|month| shared_energy::measure(draft, month, park));
+    remarks.extend(measured.into_iter().flat_map(|(_, unmeasured)| unmeasured));
+    remarks
 }
 
 fn print(
@@ -226,35 +226,38 @@ pub(super) fn offline(
     };
     let drafted = state.clone().into_draft();
     let mut draft = draft::review(state, &drafted, log);
-    let mut reconciled = Vec::new();
-    let mut findings = Vec::new();
-    match &args.who.participant {
-        Some(name) => draft = draft.of_participant(participant::resolve_in(&names, name)?),
-        None => {
-            let opening = Opening::read(&directory)?;
-            let books = opening.books()?;
-            let mut records = Vec::new();
-            for entry in opening.entries()? {
-                records.extend(public_record(&entry?.entry));
-            }
-            let registry = registry_of(&ledger, records.iter(), log);
-            let now = DeliveryInterval::containing(state.clock().time);
-            let park = wattle_office::Park {
-                genesis: ledger.genesis(),
-                registry: &registry,
-                now,
-            };
-            reconciled = reconcile_drafts(&books, (state, park), &drafted.months);
-            let month = select(&draft, args.month)?.status.month;
-            let own = reconciled.iter().filter(|it| it.month == month);
-            findings.extend(own.flat_map(|it| pass_on::findings(it, park)));
-        }
+    let tenant = args.who.participant.as_ref();
+    let tenant = tenant
+        .map(|name| participant::resolve_in(&names, name))
+        .transpose()?;
+    if let Some(tenant) = tenant {
+        draft = draft.of_participant(tenant);
     }
     let month = select(&draft, args.month)?;
-    let report = DraftReport::new(&draft, month, &names, state.registry.utc_offset_minutes());
+
+    let opening = Opening::read(&directory)?;
+    let mut records = Vec::new();
+    for entry in opening.entries()? {
+        records.extend(public_record(&entry?.entry));
+    }
+    let registry = registry_of(&ledger, records.iter(), log);
+    let park = wattle_office::Park {
+        genesis: ledger.genesis(),
+        registry: &registry,
+        now: DeliveryInterval::containing(state.clock().time),
+    };
+
+    let mut reconciled = Vec::new();
+    if tenant.is_none() {
+        reconciled = reconcile_drafts(&opening.books()?, (state, park), &drafted.months);
+    }
     let own = reconciled.iter().find(|it| it.month == month.status.month);
+    let mut remarks = approval::price_remarks(month, own, tenant, park);
+    remarks.extend(own.into_iter().flat_map(|own| pass_on::findings(own, park)));
+
+    let report = DraftReport::new(&draft, month, &names, state.registry.utc_offset_minutes());
     print(
-        &report.reconciled(own).with_remarks(findings),
+        &report.reconciled(own).with_remarks(remarks),
         args.format,
         output,
     )
@@ -309,18 +312,10 @@ pub(super) fn approve(
         park,
         registry,
     )?;
-    let remarks = warnings
-        .iter()
-        .filter(|it| it.is_about_inputs())
-        .map(|it| it.text.clone())
-        .chain(sharing_remarks(
-            shown,
-            reconciled.as_ref(),
-            park.office(registry),
-        ));
+    let remarks = input_remarks(shown, reconciled.as_ref(), &warnings, park.office(registry));
     DraftReport::new(&draft, shown, &registry.participants, offset)
         .reconciled(reconciled.as_ref())
-        .with_remarks(remarks.collect())
+        .with_remarks(remarks)
         .document()
         .write_text(&mut io::stderr())?;
     explain(

@@ -1,7 +1,9 @@
 //! The treasurer's approval of a month, with a reason for each warning that it overrides.
 
+mod prices;
 mod problems;
 
+pub use prices::price_remarks;
 pub use problems::{Unsigned, problems};
 
 use tr::tr;
@@ -69,6 +71,23 @@ pub fn warnings(draft: &DraftMonth, review: Review<'_>, park: Park<'_>) -> Vec<W
     all.unwrap_or_default()
 }
 
+/// What a draft says besides its flags and checks: the remarks on its prices, and the other
+/// `problems` of its inputs.
+pub fn input_remarks(
+    draft: &DraftMonth,
+    reconciliation: Option<&Reconciliation>,
+    problems: &[Warning],
+    park: Park<'_>,
+) -> Vec<String> {
+    let mut remarks = price_remarks(draft, reconciliation, None, park);
+    for problem in problems.iter().filter(|problem| problem.is_about_inputs()) {
+        if !remarks.contains(&problem.text) {
+            remarks.push(problem.text.clone());
+        }
+    }
+    remarks
+}
+
 /// One doubt for each kind of problem. It stops a script if any of its problems does.
 fn doubts(problems: &[Warning]) -> Vec<Doubt> {
     use DoubtCode::*;
@@ -76,6 +95,7 @@ fn doubts(problems: &[Warning]) -> Vec<Doubt> {
         UnsignedChange,
         AverageNotPriced,
         OldPrices,
+        MisplacedEnergy,
         DemandBelowMean,
         UtilityEnergy,
         FeedInPrice,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use tr::tr;
+use wattle_defaults::park::TARIFF;
 use wattle_files::ratio_text;
 use wattle_formats::metering::{Amendment, BillingRead, MeterSetup};
 use wattle_formats::registration::{MeterId, Ratio};
@@ -17,6 +18,7 @@ use crate::plan::history::{History, TYPED_WRONG_FACTOR, is_notable, total, wrong
 use crate::plan::reading::opening_doubt;
 use crate::plan::reading_rule::{has_periodic_meters, lead, since_reading_day};
 use crate::plan::{Doubt, DoubtCode, Usage};
+use crate::price_basis::{self, FOREIGN_HOURS};
 use crate::readings::check_bands;
 use crate::{Period, directory};
 
@@ -463,7 +465,8 @@ impl Examiner<'_> {
     fn lacks_hours(&self, meter: MeterId, band: u8, (first, last): Period) -> bool {
         let registry = self.park.registry;
         let month = LocalMonth::of(last, self.park.offset());
-        if crate::province::lacks_hours(registry, last) || registry.awaits_utility_prices(month) {
+        let basis = price_basis::of_tariff(TARIFF, last, registry, self.park.offset());
+        if basis == FOREIGN_HOURS || registry.awaits_utility_prices(month) {
             return false;
         }
 

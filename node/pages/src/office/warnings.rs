@@ -9,7 +9,7 @@ use wattle_client::api::{DraftMonth, Flag, FlagKind, MonthState};
 use wattle_formats::books::Reconciliation;
 use wattle_market::interval::LocalMonth;
 use wattle_office::Park;
-use wattle_office::plan::approval::Warning;
+use wattle_office::plan::approval::{self, Warning};
 use wattle_reports::draft::is_reconciled;
 
 use super::{collapsible_list, grouped, meters, name, sentence, with_meter_number};
@@ -40,17 +40,17 @@ pub(super) fn card(
     }
     let group =
         |kind: &Vec<&Flag>| grouped(&Vec::from_iter(kind.iter().map(|it| item(it, draft, park))));
-    let others = problems.iter().filter(|it| it.is_about_inputs());
-    let remarks = others.clone().map(|it| {
+    let others = approval::input_remarks(draft, reconciled, problems, park);
+    let remarks = others.iter().map(|text| {
         html! {
             li.flag data-warning {
                 span.text-warn { (ui::icon(Icon::Alert)) }
-                div { p { (sentence(&it.text)) } }
+                div { p { (sentence(text)) } }
             }
         }
     });
     let items: Vec<_> = remarks.chain(kinds.iter().map(group)).collect();
-    let count = others.count() + flags.iter().filter(|it| it.is_warning()).count();
+    let count = others.len() + flags.iter().filter(|it| it.is_warning()).count();
     html! { section #warnings {
         div.card-head {
             h2 { (tr!("Items to check")) }

@@ -350,6 +350,8 @@ pub(super) fn overridden(warning: &Override) -> String {
         "draft.old_prices" => tr!("The prices of an earlier month applied."),
         "draft.assumed_prices" => tr!("The prices were only assumed."),
         "draft.foreign_hours" => tr!("The tariff had the hours of another province."),
+        "draft.calendar_missing" => tr!("The year's holiday calendar was missing."),
+        "draft.misplaced_energy" => tr!("The utility's bands did not fit the recorded hours."),
         "draft.provisional_prices" => tr!("The utility's prices were not entered yet."),
         BillCheck::CODE => tr!("The bill did not follow from its registers and lease."),
         Overcharge::CODE => tr!("The charges were above the limit on resale prices."),

@@ -1,29 +1,24 @@
 //! The one list of a draft's problems, and the one rule for which of them stop a script
 //! (docs/reference/doubts.md).
 
-use std::collections::BTreeSet;
-
+use crate::directory;
 use crate::plan::pass_on;
-use crate::{directory, first_day, province};
 use tr::tr;
 use wattle_checks::billing::describe;
 use wattle_client::api::{DraftMonth, Flag, FlagKind, WaitingRequest};
-use wattle_defaults::park::TARIFF;
 use wattle_formats::bill::LineKind;
 use wattle_formats::books::{Check, CheckCode, LIMITS, Overcharge, Reconciliation};
 use wattle_formats::record::Override;
-use wattle_formats::registration::Point;
-use wattle_formats::registration::TariffId;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::Price;
 use wattle_reports::draft::check_of;
 use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_words::shown;
 
-use super::{Review, Warning};
+use super::{Review, Warning, prices};
 use crate::Park;
-use crate::entry::{tariff, task};
-use crate::plan::derive::{self, Derived, tariff_at};
+use crate::entry::task;
+use crate::plan::derive::{self, Derived};
 use crate::plan::{
     DoubtCode, adoption, demand, feed_in, hours, lease, reading_rule, shared_energy, utility_lines,
 };
@@ -33,8 +28,6 @@ const LOSS_FACTOR: i64 = 3;
 
 /// Use has vanished if it is this many times below the usual minimum.
 const VANISHED_FACTOR: i64 = 20;
-
-const PROVISIONAL_PRICES: &str = "draft.provisional_prices";
 
 /// Work that nobody has signed yet.
 #[derive(Debug, Clone, Copy, Default)]
@@ -268,15 +261,14 @@ pub fn problems(
         .reconciliation
         .and_then(|it| it.failure(CheckCode::Tariff))
         .is_some();
-    if let Some((code, text)) = unconfirmed_prices(draft, park) {
-        let stops = code == PROVISIONAL_PRICES;
-        add(of_park(code), text, (DoubtCode::OldPrices, stops));
-    } else if let Some(text) = old_prices(draft, park).filter(|_| !is_reported) {
-        add(
-            of_park("draft.old_prices"),
-            text,
-            (DoubtCode::OldPrices, false),
-        );
+    for (code, doubt) in prices::doubts(draft, review.reconciliation, park) {
+        if code != prices::OLD_PRICES || !is_reported {
+            add(
+                of_park(code),
+                doubt.text,
+                (doubt.code, doubt.is_probably_wrong),
+            );
+        }
     }
 
     for group in all.iter_mut().filter(|it| it.overrides.len() > 1) {
@@ -496,91 +488,6 @@ fn is_harmless(flag: &Flag, draft: &DraftMonth) -> bool {
         .filter(|it| it.meter == meter);
     rows.filter_map(|it| it.opening.zip(it.closing))
         .any(|(opening, closing)| opening.interval < first && last <= closing.interval)
-}
-
-/// Why the park's tariff is probably not the month's, if a tenant pays it.
-fn unconfirmed_prices(draft: &DraftMonth, park: Park<'_>) -> Option<(&'static str, String)> {
-    let status = &draft.status;
-    let month = status.month;
-    let own = shared_energy::candidates(month, park);
-    let mut points = occupied(draft, park).filter(|it| !own.contains(it));
-    if !points.any(|it| park.registry.lease(it, status.last).tariff == TARIFF)
-        || !pass_on::can_bill_at_prices(month, park)
-    {
-        return None;
-    }
-
-    if park.registry.awaits_utility_prices(month) {
-        let text = tr!(
-            "the park bills at the utility's prices, and those of {} are not entered yet",
-            month
-        );
-        return Some((PROVISIONAL_PRICES, text));
-    }
-    if utility_lines::recorded(month, park).surcharge.is_some() {
-        return None;
-    }
-    if let Some(text) = province::foreign_hours(park.registry, status.last, park.offset()) {
-        return Some(("draft.foreign_hours", text));
-    }
-    (park.genesis.is_move_in() && first_day::has_assumed_prices(month, park)).then(|| {
-        let text = tr!(
-            "the prices of {} are only assumed; enter the utility's bill with its prices, and \
-             bill at those (--pass-on prices)",
-            month
-        );
-        ("draft.assumed_prices", text)
-    })
-}
-
-fn occupied<'a>(draft: &DraftMonth, park: Park<'a>) -> impl Iterator<Item = &'a Point> + use<'a> {
-    let first = draft.status.first;
-    let last = draft.status.last;
-    let rows = park.registry.points.iter();
-    rows.filter(move |it| it.point.from <= last && it.until.is_none_or(|end| end > first))
-        .map(|it| &it.point)
-}
-
-/// Names the tariffs that look like monthly tables, and have no version for this month. A table by
-/// kind of day does, and so do prices that changed with each of the two months before.
-fn old_prices(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
-    let registry = park.registry;
-    let status = &draft.status;
-    let of_points = occupied(draft, park).map(|it| registry.lease(it, status.last).tariff);
-    let of_points = Vec::from_iter(of_points);
-    let used = BTreeSet::from_iter(of_points.iter().copied());
-
-    let since = |at| LocalMonth::of(at, park.offset());
-    let of_park = tariff::of_park(status.last, park);
-    let is_old = |id: &TariffId| {
-        let changed = |back: u32| {
-            registry
-                .tariffs
-                .iter()
-                .any(|it| it.id == *id && since(it.from).0 + back == status.month.0)
-        };
-        // A lease's own price changes only when its terms do.
-        let is_shared = of_points.iter().filter(|own| *own == id).count() > 1;
-        let is_table = of_park.contains_key(id) && (*id == TARIFF || is_shared);
-        tariff_at(*id, status.last, registry).is_some_and(|row| {
-            since(row.from) < status.month
-                && (row.by_calendar.is_some() || is_table && changed(1) && changed(2))
-        })
-    };
-    let old = Vec::from_iter(used.into_iter().filter(is_old).map(|id| id.to_string()));
-
-    let is_repriced = draft.average_price.is_some()
-        || registry
-            .spot
-            .as_ref()
-            .is_some_and(|it| it.at(status.last).is_some());
-    (!old.is_empty() && !is_repriced).then(|| {
-        tr!(
-            "tariff {0} has no prices of its own for {1}, so those of an earlier month apply",
-            old.join(", "),
-            status.month
-        )
-    })
 }
 
 fn flag_override(month: LocalMonth, flag: &Flag) -> Override {

@@ -1,0 +1,126 @@
+//! What is doubtful about the prices of a draft.
+
+use tr::tr;
+use wattle_client::api::DraftMonth;
+use wattle_defaults::park::TARIFF;
+use wattle_formats::books::Reconciliation;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::calendar::DayKind;
+use wattle_market::interval::{IntervalRange, LocalQuarter};
+use wattle_reports::bands;
+use wattle_reports::price_basis::PriceBasis;
+
+use crate::plan::derive::tariff_at;
+use crate::plan::{Doubt, DoubtCode, band_check, pass_on, utility_lines};
+use crate::price_basis::{self, tariffs_paid};
+use crate::{Park, province};
+
+/// The code of prices that were set for an earlier month.
+pub(super) const OLD_PRICES: &str = "draft.old_prices";
+
+/// What every draft says about its prices. The draft of one `tenant` names no remedy, because only
+/// the office has one.
+pub fn price_remarks(
+    draft: &DraftMonth,
+    reconciliation: Option<&Reconciliation>,
+    tenant: Option<ParticipantId>,
+    park: Park<'_>,
+) -> Vec<String> {
+    if tenant.is_none() {
+        let all = doubts(draft, reconciliation, park).into_iter();
+        return all.map(|(_, doubt)| doubt.text).collect();
+    }
+
+    let month = draft.status.month;
+    let basis = price_basis::of_bills(tenant, month, park).sentence(month);
+    let calendar = missing_calendar(draft, tenant, park).map(calendar_sentence);
+    basis.into_iter().chain(calendar).collect()
+}
+
+/// Each doubt, with the code under which an approval overrides it.
+pub(super) fn doubts(
+    draft: &DraftMonth,
+    reconciliation: Option<&Reconciliation>,
+    park: Park<'_>,
+) -> Vec<(&'static str, Doubt)> {
+    let calendar = missing_calendar(draft, None, park).map(|year| {
+        let text = format!(
+            "{} {}",
+            calendar_sentence(year),
+            band_check::calendar_remedy(year)
+        );
+        (
+            "draft.calendar_missing",
+            Doubt::question(DoubtCode::OldPrices, text),
+        )
+    });
+    let bands = reconciliation.and_then(|month| {
+        band_check::doubt(month.utility_lines.as_ref()?, month.misplaced_energy, park)
+    });
+
+    let bands = bands.map(|doubt| ("draft.misplaced_energy", doubt));
+    let all = [basis_doubt(draft, park), calendar, bands];
+    all.into_iter().flatten().collect()
+}
+
+/// Only a park that bills at the utility's prices is probably wrong to approve without them.
+fn basis_doubt(draft: &DraftMonth, park: Park<'_>) -> Option<(&'static str, Doubt)> {
+    let month = draft.status.month;
+    let paid = tariffs_paid(None, period(draft), park);
+    let follows_bill =
+        paid.iter().any(|(id, _)| *id == TARIFF) && pass_on::can_bill_at_prices(month, park);
+    let question = |code, text| (code, Doubt::question(DoubtCode::OldPrices, text));
+
+    let basis = price_basis::of_bills(None, month, park);
+    let mut text = basis.sentence(month);
+    if basis.is_unstated() && follows_bill {
+        let remedy = tr!("Enter the utility's bill, and bill at its prices (--pass-on prices).");
+        text = text.map(|sentence| format!("{sentence} {remedy}"));
+    }
+    if follows_bill && park.registry.awaits_utility_prices(month) {
+        let doubt = Doubt::blocking_doubt(DoubtCode::OldPrices, text?);
+        return Some(("draft.provisional_prices", doubt));
+    }
+
+    let has_own_prices = follows_bill && utility_lines::recorded(month, park).surcharge.is_none();
+    let other_hours = has_own_prices
+        .then(|| province::foreign_hours(park.registry, draft.status.last, park.offset()));
+    Some(match (basis, other_hours.flatten()) {
+        (price_basis::FOREIGN_HOURS, _) => question("draft.foreign_hours", text?),
+        (PriceBasis::Unstated { .. }, _) => question("draft.assumed_prices", text?),
+        (_, Some(hours)) => question("draft.foreign_hours", hours),
+        (_, None) => question(OLD_PRICES, text?),
+    })
+}
+
+/// The draft's year, if it has no calendar although a tariff has holiday prices in that month.
+fn missing_calendar(
+    draft: &DraftMonth,
+    tenant: Option<ParticipantId>,
+    park: Park<'_>,
+) -> Option<i64> {
+    let status = &draft.status;
+    let year = LocalQuarter::of(status.first, park.offset()).year;
+    if band_check::has_calendar(year, park) {
+        return None;
+    }
+
+    let paid = tariffs_paid(tenant, period(draft), park).into_iter();
+    let mut versions = paid.filter_map(|(id, _)| tariff_at(id, status.last, park.registry));
+    let has_holidays = versions.any(|version| {
+        let day = |kind| bands::day(version, status.month, kind);
+        day(DayKind::Holiday) != day(DayKind::Workday)
+    });
+    has_holidays.then_some(year)
+}
+
+fn calendar_sentence(year: i64) -> String {
+    tr!(
+        "The holiday calendar of {} is missing, so holidays are priced as ordinary days.",
+        year
+    )
+}
+
+fn period(draft: &DraftMonth) -> IntervalRange {
+    IntervalRange::new(draft.status.first, draft.status.last)
+}
