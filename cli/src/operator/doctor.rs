@@ -82,6 +82,9 @@ struct Check {
     problems: Vec<Finding>,
     /// Findings that do not affect the exit code.
     warnings: Vec<Finding>,
+    /// What is normal, but worth knowing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    note: Option<String>,
 }
 
 /// A problem or a warning.
@@ -120,6 +123,9 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         paragraph(writer, &summary(&checks))?;
         for check in checks.iter().filter(|it| is_verbose || !it.has_passed()) {
             check.write(writer)?;
+        }
+        for note in checks.iter().filter_map(|check| check.note.as_ref()) {
+            paragraph(writer, &tr!("note: {}", note))?;
         }
         Ok(())
     })?;

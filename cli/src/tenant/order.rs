@@ -19,6 +19,7 @@ use wattle_market::order::Side;
 use wattle_market::units::Money;
 use wattle_office::plan::order as planner;
 use wattle_office::plan::order::{Execution, Trader};
+use wattle_office::price_basis;
 use wattle_words::moment::minute_text;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -50,6 +51,7 @@ pub(crate) fn run(
                 &items,
                 &args.options,
                 &pool,
+                false,
                 &park,
                 &park.registry()?,
                 output,
@@ -87,6 +89,10 @@ pub(crate) fn trade(
             .ok_or(Rejection::UnknownPoint)
     };
     let Some(limit) = args.price else {
+        if price_basis::of_market(first, park.office(&registry)).is_unstated() {
+            let next = tr!("add --price with a limit of your own, in CNY/kWh");
+            return Err(Failure::usage(tr!("--price is missing"), next));
+        }
         let mut price = shown::unit_price(suggested(first)?);
         if let Some(expected) = pool.expected(first, &registry, &park.genesis) {
             price = tr!("{0} ({1})", price, expected.source.text());
@@ -114,7 +120,16 @@ pub(crate) fn trade(
             limit,
         });
     }
-    place(&items, &args.options, &pool, &park, &registry, output)
+    let has_pool_limits = matches!(limit, Limit::Pool);
+    place(
+        &items,
+        &args.options,
+        &pool,
+        has_pool_limits,
+        &park,
+        &registry,
+        output,
+    )
 }
 
 /// The outcome of an order event, with the IDs assigned to its orders.
@@ -133,6 +148,7 @@ fn place(
     items: &[OrderItem],
     args: &OrderOptions,
     pool: &PoolHistory,
+    has_pool_limits: bool,
     park: &Park<'_>,
     registry: &Registry,
     output: &mut Output<'_>,
@@ -158,6 +174,7 @@ fn place(
     let now = now(park);
     let mut trader = Trader::new(&now, participant);
     trader.pool = Some(pool);
+    trader.has_pool_limits = has_pool_limits;
     trader.output = past
         .as_ref()
         .map(|(recent, contracts)| (&recent[..], &contracts[..]));

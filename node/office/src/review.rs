@@ -182,6 +182,11 @@ impl Reviewed {
         &self.plan.notes
     }
 
+    /// The note that a trade is compared with another month's prices.
+    pub fn price_note(&self) -> Option<&str> {
+        self.plan.price_note.as_deref()
+    }
+
     /// Why the ledger is expected to reject an action.
     pub fn obstacle(&self) -> Option<&Refusal> {
         self.plan.obstacle.as_ref()
@@ -324,7 +329,7 @@ impl Examiner<'_> {
             Statement::OrderChanges(changes) => self.order_changes(changes),
             Statement::Block(point, legs, limit) => self.block(*point, legs, *limit),
             Statement::PoolLimits(point, ask, bid) => self.pool_limits(*point, *ask, *bid),
-            Statement::Contract(price) => self.raise(trading::contract_doubt(*price)),
+            Statement::Contract(price) => self.contract(*price),
         }
 
         Ok(())

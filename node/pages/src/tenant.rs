@@ -13,6 +13,7 @@ use tr::tr;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_reports::draft::calculated;
+use wattle_reports::price_basis::PriceBasis;
 use wattle_reports::usage::{Period, Span};
 use wattle_words::shown;
 
@@ -78,6 +79,26 @@ pub fn with_draft_time(content: Content, time: Option<Timestamp>, offset: i16) -
         @if let Some(time) = time { p.soft id="draft-time" { (calculated(time, offset)) } }
     };
     Content { title, body }
+}
+
+/// Adds where a month's prices come from. Unstated ones precede all amounts.
+pub fn with_price_basis(content: Content, basis: PriceBasis, month: LocalMonth) -> Content {
+    let Content { title, body } = content;
+    let remark = price_remark(basis, month);
+    let body = if basis.is_unstated() {
+        html! { (remark) (body) }
+    } else {
+        html! { (body) (remark) }
+    };
+    Content { title, body }
+}
+
+/// Says where a month's prices come from, unless they are current.
+pub(crate) fn price_remark(basis: PriceBasis, month: LocalMonth) -> Markup {
+    html! { @if let Some(text) = basis.sentence(month) { div #price-basis {
+        @if basis.is_unstated() { (notice(Tone::Warn, html! { p { (text) } })) }
+        @else { p.soft { (text) } }
+    } } }
 }
 
 /// The placeholder for a page whose data the node is still calculating.

@@ -23,13 +23,13 @@ use wattle_formats::browser::BrowserLimits;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::supply::SupplyContract;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price};
-use wattle_office::plan::Plan;
 use wattle_office::plan::order::Trader;
+use wattle_office::plan::{DoubtCode, Plan};
 use wattle_office::review::Reviewed;
-use wattle_office::{FetchedRecords, Park, directory};
+use wattle_office::{FetchedRecords, Park, directory, price_basis};
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::contracts::comparison::Estimate;
 use wattle_reports::labels::building_name;
@@ -39,6 +39,7 @@ use crate::assets::FORMS;
 use crate::frame::Content;
 use crate::market::{Auction, NextDayPrices};
 use crate::sign::Sign;
+use crate::tenant::price_remark;
 use crate::ui::{Icon, Tone, empty, heading, notice};
 use crate::{market, sign};
 
@@ -159,6 +160,12 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
         &account.registry,
         &account.genesis,
     );
+    // Without the retail prices, nobody knows what a trade would save.
+    let basis = price_basis::of_market(account.now.next_open, account.park());
+    let offer = offer.filter(|_| !basis.is_unstated());
+    let spare = spare.filter(|_| !basis.is_unstated());
+    let month = LocalMonth::of(account.now.next_open, account.offset());
+
     let halted = html! { p { (tr!("The park office has suspended orders.")) } };
     let read_only = html! { p { (tr!("Only {} can trade for this account.", account.name)) } };
     let body = html! {
@@ -166,6 +173,7 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
         (heading(&title, &funds, html! {}))
         @if account.is_office { (notice(Tone::Neutral, read_only)) }
         @if account.registry.halted { (notice(Tone::Warn, halted)) }
+        (price_remark(basis, month))
         (contracts::proposals(account))
         @if let Some(offer) = &offer { (order::offer_notice(account, offer)) }
         @if account.points.len() > 1 {
@@ -180,7 +188,7 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
             (automatic::card(account, point, &pool))
             @if let Some(spare) = spare { section #surplus { h2 { (spare.title) } (spare.body()) } }
             div.cards {
-                (order::card(account, point, fields, &pool))
+                (order::card(account, point, fields, &pool, basis))
                 div.stack {
                     (open::orders(account, id, fields.text("done")))
                     (open::fills(account, id, &fills))
@@ -307,12 +315,12 @@ fn review_page(title: String, back: &str, content: Markup) -> Content {
 
 /// The doubts about some prices, or else the first remark.
 fn price_warnings(reviewed: &Reviewed) -> Markup {
-    let warning = |text: &str| {
+    let warning = |text: &str, may_be_typo: bool| {
         notice(
             Tone::Warn,
             html! {
                 p data-warning { (text) }
-                p { (tr!("Prices are in CNY/kWh: enter 0.55 for 55 fen.")) }
+                @if may_be_typo { p { (tr!("Prices are in CNY/kWh: enter 0.55 for 55 fen.")) } }
             },
         )
     };
@@ -322,9 +330,12 @@ fn price_warnings(reviewed: &Reviewed) -> Markup {
         .filter(|_| reviewed.doubts().is_empty());
     html! {
         @for doubt in reviewed.doubts() {
-            div data-doubt=(doubt.code.name()) { (warning(&doubt.text)) }
+            div data-doubt=(doubt.code.name()) {
+                (warning(&doubt.text, doubt.code != DoubtCode::UnstatedPrices))
+            }
         }
-        @if let Some(remark) = remark { div { (warning(remark)) } }
+        @if let Some(remark) = remark { div { (warning(remark, true)) } }
+        @if let Some(note) = reviewed.price_note() { p.soft #price-basis { (note) } }
     }
 }
 

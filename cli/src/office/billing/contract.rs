@@ -10,7 +10,6 @@ use wattle_formats::supply::{SupplyContract, SupplyOffer};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::SupplyPrice;
-use wattle_office::plan::Plan;
 use wattle_office::plan::contract::{self, OfferRequest};
 use wattle_reports::contracts;
 use wattle_reports::contracts::comparison::Comparison;
@@ -48,7 +47,8 @@ pub(super) fn run(
                  list",
                 id
             );
-            gate.run_saying(Plan::of([contract::accept(id)]), &done, output)
+            let plan = contract::plan_acceptance(id, park.office(registry));
+            gate.run_saying(plan, &done, output)
         }
         ContractCommand::End { id, point } => {
             let key = park.key(TENANT_KEY)?;

@@ -35,6 +35,7 @@ pub(super) fn check(seen: &Observations, settings: &Settings) -> Option<Check> {
         checked: true,
         problems: Vec::new(),
         warnings: warnings.into_iter().map(Into::into).collect(),
+        note: None,
     })
 }
 

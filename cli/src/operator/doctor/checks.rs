@@ -21,6 +21,7 @@ const BEHIND_MS: u64 = 60_000;
 pub(super) const ANSWERS: &str = "nodes answer";
 pub(super) const CLOCKS: &str = "clocks agree";
 pub(super) const PREPARED: &str = "the park is prepared for failures";
+const TARIFFS: &str = "tariffs are current";
 
 type Finder = fn(&Observations) -> Vec<Problem>;
 
@@ -80,7 +81,7 @@ const ALL: [(&str, Needs, Finder); 22] = [
 const WARNINGS: [(&str, Finder); 3] = [
     (PREPARED, super::recovery::warnings),
     ("billing is set up", billing),
-    ("tariffs are current", outdated_tariffs),
+    (TARIFFS, outdated_tariffs),
 ];
 
 pub(super) fn all(seen: &Observations) -> Vec<Check> {
@@ -90,12 +91,14 @@ pub(super) fn all(seen: &Observations) -> Vec<Check> {
         checked: needs.are_met(seen),
         problems: findings(find),
         warnings: Vec::new(),
+        note: None,
     };
     let warning = |(name, find): &(&'static str, Finder)| Check {
         name,
         checked: Needs::Registry.are_met(seen),
         problems: Vec::new(),
         warnings: findings(find),
+        note: tariff_note(seen).filter(|_| *name == TARIFFS),
     };
     let mut checks = Vec::from_iter(ALL.iter().map(check).chain(WARNINGS.iter().map(warning)));
     faults::display(seen, &mut checks);
@@ -297,6 +300,10 @@ fn outdated_tariffs(seen: &Observations) -> Vec<Problem> {
     known.map_or_else(Vec::new, |(status, registry)| {
         tariffs::outdated(status, registry)
     })
+}
+
+fn tariff_note(seen: &Observations) -> Option<String> {
+    tariffs::note(newest(seen)?, seen.registry.as_ref()?)
 }
 
 fn outbox(seen: &Observations) -> Vec<Problem> {

@@ -1,13 +1,15 @@
-//! Finds tariffs that belong to another month or calendar. The ledger records prices but not
-//! table names, so tables are recognized by their prices and time-of-use periods.
+//! Finds tariffs that nobody stated, or that belong to another month or calendar.
 
 use tr::tr;
+use wattle_checks::billing::time_argument;
 use wattle_checks::node::Problem;
 use wattle_client::api::{RegisteredTariff, Registry, Status};
-use wattle_defaults::province::has_assumed_prices;
-use wattle_defaults::published;
-use wattle_market::interval::LocalMonth;
+use wattle_defaults::park::TARIFF;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::tariff::{Band, Tariff};
+use wattle_office::price_basis;
+use wattle_reports::price_basis::PriceBasis;
+use wattle_words::moment::of_month;
 
 use crate::shared::files::published::{calendar_conflicts, current, formula_2023, update_advice};
 
@@ -15,7 +17,6 @@ use crate::shared::files::published::{calendar_conflicts, current, formula_2023,
 pub(super) fn outdated(status: &Status, registry: &Registry) -> Vec<Problem> {
     let now = status.next_open();
     let offset = status.utc_offset_minutes;
-    let month = LocalMonth::of(now, offset);
     let mut conflicts: Vec<Problem> = current(&registry.tariffs, now)
         .filter_map(|row| Some((row.by_calendar.as_ref()?, row.from.max(now))))
         .flat_map(|(prices, from)| calendar_conflicts(prices, &registry.calendars, from, offset))
@@ -24,37 +25,59 @@ pub(super) fn outdated(status: &Status, registry: &Registry) -> Vec<Problem> {
     conflicts.dedup_by(|a, b| a.mend == b.mend);
     current(&registry.tariffs, now)
         .filter(|row| row.from <= now)
-        .filter_map(|row| {
-            let reason = reason(row, LocalMonth::of(row.from, offset), month)?;
-            let what = tr!("tariff {0}: {reason}", row.id.0, reason);
-            Some(Problem::new(what, update_advice(row.id, month)))
-        })
+        .filter_map(|row| problem(row, now, registry, offset))
         .chain(conflicts)
         .chain(wattle_office::province::mismatch(registry, now, offset))
         .collect()
 }
 
-fn reason(row: &RegisteredTariff, since: LocalMonth, month: LocalMonth) -> Option<String> {
-    if let Some(prices) = &row.prices {
-        if is_2023_formula(prices) {
-            return Some(tr!("its prices follow Shanghai's superseded 2023 formula"));
-        }
-        return published::by_workdays(prices)?.month_warning(month);
+/// The prices of a park that waits for its utility bill, which needs no remedy.
+pub(super) fn note(status: &Status, registry: &Registry) -> Option<String> {
+    let now = status.next_open();
+    let month = LocalMonth::of(now, status.utc_offset_minutes);
+    let basis = price_basis::of_tariff(TARIFF, now, registry, status.utc_offset_minutes);
+    basis
+        .sentence(month)
+        .filter(|_| awaits_bill(basis, month, registry))
+}
+
+/// Early in a month, even the bill for the one before has not arrived.
+fn awaits_bill(basis: PriceBasis, month: LocalMonth, registry: &Registry) -> bool {
+    let is_recent = |stated: LocalMonth| stated.0 + 2 >= month.0;
+    registry.awaits_utility_prices(month)
+        && matches!(basis, PriceBasis::Earlier { month: stated } if stated.is_none_or(is_recent))
+}
+
+fn problem(
+    row: &RegisteredTariff,
+    now: DeliveryInterval,
+    registry: &Registry,
+    offset: i16,
+) -> Option<Problem> {
+    let month = LocalMonth::of(now, offset);
+    let basis = price_basis::of_tariff(row.id, now, registry, offset);
+    if row.id == TARIFF && awaits_bill(basis, month, registry) {
+        return None;
     }
-    let prices = row.by_calendar.as_ref()?;
-    if has_assumed_prices(prices) {
-        return Some(tr!("its prices are still the assumed ones"));
-    }
-    if let Some(table) = published::resembling(prices).filter(|it| it.has_prices_of(prices)) {
-        return table.month_warning(month);
-    }
-    (since < month).then(|| {
-        tr!(
-            "the monthly table that took effect in {since} is still applied to {month}",
-            since,
-            month
+
+    let reason = if row.prices.as_ref().is_some_and(is_2023_formula) {
+        tr!("its prices follow Shanghai's superseded 2023 formula")
+    } else {
+        basis.sentence(month)?
+    };
+    let remedy = if basis.is_unstated() && registry.billing.is_some() {
+        format!(
+            "wattle registrar tariff set {} --hours HOURS --price PRICES --from {} --reason TEXT",
+            row.id.0,
+            time_argument(of_month(month, offset)?.0.max(row.from), offset)
         )
-    })
+    } else {
+        update_advice(row.id, month)
+    };
+    Some(Problem::new(
+        tr!("tariff {0}: {reason}", row.id.0, reason),
+        remedy,
+    ))
 }
 
 fn is_2023_formula(tariff: &Tariff) -> bool {
@@ -68,8 +91,8 @@ mod tests {
     use super::*;
     use crate::shared::client::registry_fixture::registry;
     use crate::shared::client::registry_fixture::status;
+    use wattle_defaults::published;
     use wattle_formats::registration::TariffId;
-    use wattle_market::interval::DeliveryInterval;
     use wattle_market::tariff::CalendarTariff;
     use wattle_market::units::Price;
 

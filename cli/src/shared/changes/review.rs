@@ -86,6 +86,10 @@ pub(crate) fn confirm_doubts(
             "enter the price in CNY/kWh, such as 0.55 for 55 fen, or confirm this price \
              with --yes"
         ),
+        DoubtCode::UnstatedPrices => tr!(
+            "ask the office to enter the utility's prices. Until then, give --price a limit of \
+             your own, or add --yes"
+        ),
         DoubtCode::StatedEnergy => tr!(
             "correct the row or the ratio, or add --yes to bill the readings. If a column means \
              something else, drop it with --as column:NAME=ignore"

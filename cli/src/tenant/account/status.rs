@@ -13,10 +13,12 @@ use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_formats::supply::SupplyContract;
-use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::Price;
+use wattle_office::price_basis;
 use wattle_reports::contracts::{self, awaited_buyers};
 use wattle_reports::offers::{Buyer, Offer};
+use wattle_reports::price_basis::PriceBasis;
 use wattle_reports::usage::{Period, Span, Totals};
 
 use super::balance::AccountReport;
@@ -56,6 +58,8 @@ struct Overview {
     expected_pool_price: Option<Price>,
     /// What that price is based on.
     expected_pool_price_source: Option<PriceSource>,
+    /// Where this month's retail prices come from.
+    prices: PriceBasis,
     /// The latest fills for delivery since yesterday.
     recent_fills: Vec<Trade>,
     /// The solar contracts that wait for this tenant's acceptance.
@@ -175,6 +179,11 @@ fn fetch_overview(
     let cleared = park.client.prices(day, next)?.intervals;
     let pool = pool_history(park)?;
     let expected = pool.expected(next, registry, &park.genesis);
+    let office = park.office(registry);
+    let prices = match whose {
+        Some(_) => price_basis::of_bills(whose, LocalMonth::of(office.now, park.offset()), office),
+        None => price_basis::of_market(office.now, office),
+    };
     let public = key.as_ref().map(SigningKey::public);
     let mut balance = None;
     let mut open_orders = 0;
@@ -201,10 +210,12 @@ fn fetch_overview(
     Ok(Overview {
         expected_pool_price: expected.map(|it| it.price),
         expected_pool_price_source: expected.map(|it| it.source),
+        prices,
         month: None,
         recent_fills,
         waiting_offers,
-        best_offer: offer,
+        // What an offer would save is unknown without the retail prices.
+        best_offer: offer.filter(|_| !prices.is_unstated()),
         park: park.genesis.body().name.clone(),
         park_display_name: registry.display_name.clone(),
         park_time_ms: park.status.park_time_ms,

@@ -9,7 +9,7 @@ use wattle_market::settlement::supply::{Sharing, SupplyPrice};
 use wattle_market::units::Price;
 
 use super::{Plan, Refusal};
-use crate::Period;
+use crate::{Park, Period};
 
 #[allow(deprecated)]
 pub use super::compat::offer;
@@ -77,6 +77,13 @@ pub fn propose(request: &OfferRequest) -> Result<(SupplyOffer, Plan), Refusal> {
     };
     let plan = Plan::of([Action::OfferSupply(offer.clone())]);
     Ok((offer, plan))
+}
+
+/// Plans the acceptance of a proposal.
+pub fn plan_acceptance(contract: u64, park: Park<'_>) -> Plan {
+    let mut plan = Plan::of([accept(contract)]);
+    plan.check_price_basis(park.next_open(), false, park);
+    plan
 }
 
 /// Accepts a proposal as a buyer or as the registrar.

@@ -41,6 +41,8 @@ pub struct Trader<'a> {
     pub output: Option<(&'a [MeasuredInterval], &'a [SupplyContract])>,
     /// The pool's recent prices. Without them, its price is estimated from ratings.
     pub pool: Option<&'a PoolHistory>,
+    /// Whether the limits are those of [`pool_limit`], and not the trader's own.
+    pub has_pool_limits: bool,
 }
 
 impl<'a> Trader<'a> {
@@ -52,6 +54,7 @@ impl<'a> Trader<'a> {
             funds: None,
             output: None,
             pool: None,
+            has_pool_limits: false,
         }
     }
 }
@@ -85,6 +88,9 @@ pub fn submit(
             .iter()
             .find_map(|it| shortfall_doubt(it, trader, park)),
     );
+    if let Some(first) = items.first() {
+        plan.check_price_basis(first.interval, trader.has_pool_limits, park);
+    }
     plan.actions.push(placement(items, execution));
     plan
 }

@@ -1,12 +1,14 @@
 //! The guards on the prices of orders, pool limits and solar contracts.
 
+use std::collections::BTreeSet;
+
 use tr::tr;
 use wattle_checks::advice::{Warning, is_usual_contract_price};
 use wattle_checks::order::high_limit_warning;
 use wattle_checks::price::highest_grid_price;
 use wattle_formats::event::{OrderChange, OrderItem};
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::joint::Leg;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
@@ -16,7 +18,8 @@ use wattle_words::shown;
 
 use super::Examiner;
 use crate::plan::order::amended;
-use crate::plan::{Doubt, DoubtCode};
+use crate::plan::{Doubt, DoubtCode, Plan};
+use crate::{Park, price_basis};
 
 pub(crate) fn contract_doubt(price: SupplyPrice) -> Option<Doubt> {
     let text = tr!("the contract price looks like a typing error");
@@ -24,7 +27,39 @@ pub(crate) fn contract_doubt(price: SupplyPrice) -> Option<Doubt> {
         .then(|| Doubt::blocking_doubt(DoubtCode::ImplausiblePrice, text))
 }
 
+impl Plan {
+    /// Says where the retail prices come from when a trade takes place. Unstated ones are a
+    /// question, which stops a script only if they also give the trade its own price.
+    pub(crate) fn check_price_basis(
+        &mut self,
+        at: DeliveryInterval,
+        sets_price: bool,
+        park: Park<'_>,
+    ) {
+        let basis = price_basis::of_market(at, park);
+        let code = DoubtCode::UnstatedPrices;
+        let Some(text) = basis.sentence(LocalMonth::of(at, park.offset())) else {
+            return;
+        };
+
+        if !basis.is_unstated() {
+            self.price_note = Some(text);
+        } else if self.doubts.iter().all(|doubt| doubt.code != code) {
+            self.doubts.push(Doubt {
+                is_probably_wrong: sets_price,
+                ..Doubt::question(code, text)
+            });
+        }
+    }
+}
+
 impl Examiner<'_> {
+    pub(super) fn contract(&mut self, price: SupplyPrice) {
+        self.raise(contract_doubt(price));
+        self.plan
+            .check_price_basis(self.park.next_open(), false, self.park);
+    }
+
     /// Explains a lack of funds with the figures of the signer's account.
     pub(super) fn collateral(&mut self) {
         if let Some(obstacle) = &mut self.plan.obstacle
@@ -127,8 +162,13 @@ impl Examiner<'_> {
     ) -> Vec<Doubt> {
         let mut too_high = None;
         let mut warnings = Vec::new();
+        let mut months = BTreeSet::new();
         for legs in orders {
             let first = legs[0];
+            if months.insert(LocalMonth::of(first.interval, self.park.offset())) {
+                self.plan
+                    .check_price_basis(first.interval, false, self.park);
+            }
             if too_high.is_none() && legs.iter().all(|it| it.side == Side::Buy) {
                 let highest = self.highest_price(first.point, legs.iter().map(|it| it.interval));
                 too_high = high_limit_warning(first.limit, highest);

@@ -154,11 +154,8 @@ fn contract(
     };
     let here = account.address(point, "#contracts");
     let end = Sign::plain(plan::contract::end(contract.id, point), label, &here);
-    let accept = Sign::plain(
-        plan::contract::accept(contract.id),
-        tr!("Accept contract"),
-        &here,
-    );
+    let acceptance = account.review(plan::contract::plan_acceptance(contract.id, account.park()));
+    let accept = Sign::of(&acceptance, tr!("Accept contract"), &here);
     let terms = Block::Fields(contracts::fields(
         contract,
         &account.registry,
@@ -176,6 +173,7 @@ fn contract(
             @if !shares.is_empty() {
                 (comparison(account, offer, (!is_seller).then_some(point), estimate, pool))
             }
+            @if can_accept { (price_warnings(&acceptance)) }
             div.actions {
                 @if can_accept { (accept.confirm(tr!("Sign this contract?")).form()) }
                 @if !shares.is_empty() && (!is_binding || notice_ends < until) {

@@ -16,6 +16,7 @@ use wattle_market::units::{Money, WattHours};
 use wattle_office::plan::order::{Execution, submit};
 use wattle_office::plan::{Plan, Refusal};
 use wattle_reports::offers::{Offer, period_text};
+use wattle_reports::price_basis::PriceBasis;
 use wattle_reports::quote::Quote;
 use wattle_reports::schedule::time;
 use wattle_words::moment::day_and_time;
@@ -31,6 +32,7 @@ pub(super) fn card(
     point: &RegisteredPoint,
     fields: &Fields,
     pool: &PoolHistory,
+    basis: PriceBasis,
 ) -> Markup {
     // Orders for the next gate may be firm at once, and could then not be cancelled.
     let first = account.now.next_open.next();
@@ -57,7 +59,11 @@ pub(super) fn card(
             tr!("{0} ({1})", shown::price(it.price), it.source.text())
         )
     });
-    let hint = Vec::from_iter(hint.into_iter().chain(advice)).join(" ");
+    let hints = hint
+        .into_iter()
+        .chain(advice)
+        .filter(|_| !basis.is_unstated());
+    let hint = Vec::from_iter(hints).join(" ");
     form(account.participant, point, (first, offset), fields, &hint)
 }
 

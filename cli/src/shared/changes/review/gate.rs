@@ -371,7 +371,8 @@ fn show(reviewed: &Reviewed) {
         inform!("{}", Effect::heading());
         show_rows(&effect, "  ");
     }
-    for note in reviewed.notes() {
+    let notes = reviewed.notes().iter().map(String::as_str);
+    for note in notes.chain(reviewed.price_note()) {
         inform!("{}", tr!("note: {}", printable(note)));
     }
     if let Some(refusal) = reviewed.obstacle().filter(|it| it.rule.is_none()) {

@@ -7,6 +7,7 @@ use wattle_checks::price::{self, grid_price};
 use wattle_client::api::{ClearedInterval, Registry};
 use wattle_formats::registration::Role;
 use wattle_market::exposure::energy_per_interval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Price;
 use wattle_reports::labels::role_name;
 use wattle_reports::offers::{Offer, period_text};
@@ -29,6 +30,14 @@ pub(super) fn write(
     is_verbose: bool,
 ) -> io::Result<()> {
     writeln!(writer, "{}\n", title(overview, park))?;
+    let month = LocalMonth::of(
+        DeliveryInterval::containing(overview.park_time_ms),
+        park.offset(),
+    );
+    if let Some(text) = overview.prices.sentence(month) {
+        paragraph(writer, &text)?;
+        writeln!(writer)?;
+    }
     if let Some(month) = overview
         .month
         .as_ref()

@@ -3,10 +3,10 @@
 use wattle_client::api::{Draft, Invoice, RegisteredPoint, Registry, SettledLine};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, IntervalRange};
-use wattle_office::Park;
 use wattle_office::plan::documents::BillSource;
+use wattle_office::{Park, price_basis};
 use wattle_pages::frame::Content;
-use wattle_pages::tenant::{Stage, with_draft_time};
+use wattle_pages::tenant::{Stage, with_draft_time, with_price_basis};
 use wattle_reports::account::Customer;
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::invoice::Bill;
@@ -160,11 +160,32 @@ impl Account {
             .is_some_and(|it| it.from <= at)
     }
 
-    /// Adds the draft's time to a page, if the account has a draft.
-    pub(super) fn draft_time_decorator(&self) -> impl FnOnce(Content) -> Content + use<> {
+    /// Adds what is provisional about a page: the prices of its period, and the draft's time.
+    pub(super) fn provisional_remarks(
+        &self,
+        period: Period,
+    ) -> impl FnOnce(Content) -> Content + use<> {
         let time = self.draft.as_ref().map(|draft| draft.calculated_ms);
-        let offset = self.source.api.genesis.body().utc_offset_minutes;
-        move |content| with_draft_time(content, time, offset)
+        let park = Park {
+            genesis: &self.source.api.genesis,
+            registry: &self.registry,
+            now: self.settled.next(),
+        };
+        let offset = park.offset();
+
+        let month = period.month();
+        let is_closed = self
+            .customer
+            .invoices
+            .invoices
+            .iter()
+            .any(|invoice| invoice.month >= month);
+        let basis =
+            (!is_closed).then(|| price_basis::of_bills(Some(self.customer.id), month, park));
+        move |content| {
+            let content = with_price_basis(content, basis.unwrap_or_default(), month);
+            with_draft_time(content, time, offset)
+        }
     }
 
     /// All invoices, followed by the drafts.

@@ -70,14 +70,13 @@ pub(in crate::api::pages) async fn page(
         available: account.tenancy().into(),
         stage,
         is_price_estimated: stage != Stage::Final
-            && (spot.is_some_and(|it| it.at(period.last).is_some())
-                || account.registry.awaits_utility_prices(period.month())),
+            && spot.is_some_and(|it| it.at(period.last).is_some()),
         invoice: invoice.filter(|_| period.span == Span::Month),
         milligrams_per_kwh: factor.await?,
         ..Energy::new(Links(id), &name, usage)
     };
     Ok(render_page(&api, &asked, Part::Mine, || {
-        account.draft_time_decorator()(energy(&page))
+        account.provisional_remarks(period)(energy(&page))
     }))
 }
 

@@ -89,7 +89,7 @@ pub(in crate::api::pages) async fn page(
             .map(DeliveryInterval)
             .map(price),
     );
-    let dated = account.draft_time_decorator();
+    let dated = account.provisional_remarks(month.period);
     let readings = super::measured::load(&account, &month, &asked).await?;
     // An answer stays until two more bills are issued, which takes at least a month.
     let since = account
