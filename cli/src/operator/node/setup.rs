@@ -33,6 +33,7 @@ use wattle_formats::registration::{NodeId, ParticipantId};
 use wattle_words::shown;
 use wattle_words::terminal::line;
 
+use crate::shared::changes::last_bill;
 use crate::shared::changes::review::derived;
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
 use crate::shared::files::secret;
@@ -174,6 +175,10 @@ impl Setup<'_> {
         drop(lock);
 
         self.offer_recovery_key(key_file)?;
+        if is_attended && !is_restored {
+            last_bill::offer(&self.settings());
+            self.return_files()?;
+        }
         // A node that has just started would be reported as out of date.
         let client = messages::suppressed(|| self.office_client(needs_keys))?;
         let mut summary = messages::suppressed(|| self.summary(&node, client.as_ref()))?;

@@ -10,6 +10,7 @@ use wattle_formats::registration::MeterId;
 use wattle_office::plan::adoption::{self, MissingOpening, Opening};
 use wattle_words::amount;
 
+use crate::shared::changes::last_bill;
 use crate::shared::changes::review::{Consent, Gate};
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
 use crate::shared::client::records::with_records;
@@ -64,7 +65,13 @@ pub(crate) fn adopt(
     })??;
     Gate::with_key(park, &registry, consent, key)
         .with_question(tr!("Let the gateway report these meters?"))
-        .run(plan, output)
+        .run(plan, output)?;
+
+    // Tenants can trade as soon as their meters report.
+    if !consent.yes && !consent.dry_run && !output.is_json() {
+        last_bill::offer(park.settings);
+    }
+    Ok(())
 }
 
 fn ask(missing: &MissingOpening, settings: &Settings) -> Option<(MeterId, Opening)> {

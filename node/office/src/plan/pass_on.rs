@@ -3,6 +3,7 @@
 mod capacity;
 mod costs;
 mod findings;
+pub mod last_bill;
 mod prices;
 
 use tr::tr;

@@ -10,12 +10,14 @@ use wattle_formats::record::{DemandLine, UtilityLines};
 use wattle_market::calendar::DayKind;
 use wattle_market::interval::LocalMonth;
 use wattle_reports::bands::{self, Bands};
+use wattle_words::language::{Language, current_language};
 use wattle_words::{moment, shown};
 
 use super::derive::tariff_at;
 use super::{Doubt, DoubtCode, Plan, Refusal};
 use crate::Park;
 use crate::price_basis::{self, FOREIGN_HOURS};
+use crate::values::BAND_NAMES;
 
 /// The highest plausible price, in micro-yuan per kW or kVA.
 const BASIC_PRICE_MAX: i64 = 150_000_000;
@@ -53,6 +55,12 @@ pub fn proposed_hours(month: LocalMonth, park: Park<'_>) -> Option<SeasonHours> 
         Some(hours).filter(|hours| tariff_hours(lines.month, park).as_ref() != Some(hours))
     });
     stated.or_else(|| tariff_hours(month, park))
+}
+
+/// Some hours as they can be typed, in the user's language.
+pub fn hours_text(hours: &SeasonHours) -> String {
+    let is_chinese = current_language() == Language::Chinese;
+    hours.text(|band| BAND_NAMES[usize::from(band)][usize::from(is_chinese)].to_owned())
 }
 
 /// States the hours of the bands. Those of the park's tariff keep its seasons and holidays. Hours

@@ -8,7 +8,6 @@ use wattle_market::interval::LocalMonth;
 use wattle_market::units::WattHours;
 use wattle_reports::bands;
 use wattle_words::amount;
-use wattle_words::language::{Language, current_language};
 
 use crate::Park;
 use crate::entry::{Form, Input, InputKind, input_text, kw, kwh, text};
@@ -23,8 +22,6 @@ pub(super) fn inputs(month: LocalMonth, last: Option<&UtilityLines>, park: Park<
         input.value(value.map(|it| input_text(it, decimals)))
     };
 
-    let is_chinese = current_language() == Language::Chinese;
-    let name = |band: u8| BAND_NAMES[usize::from(band)][usize::from(is_chinese)].to_owned();
     let proposed = utility_lines::proposed_hours(month, park);
     let hint = match proposed {
         Some(_) => tr!(
@@ -38,7 +35,7 @@ pub(super) fn inputs(month: LocalMonth, last: Option<&UtilityLines>, park: Park<
     };
     let hours = Input::new("hours", InputKind::Text, tr!("The utility's hours"))
         .optional()
-        .value(proposed.map(|it| it.text(name)))
+        .value(proposed.as_ref().map(utility_lines::hours_text))
         .hint(Some(hint));
 
     let heading = Input::heading(tr!("Time of use")).hint(Some(tr!(

@@ -124,7 +124,11 @@ fn check_prices(lines: &UtilityLines) -> Result<(), Refusal> {
 
 /// The bill's hours at its prices, and the bands of each of those days. A reading period can reach
 /// into the previous month, so a band that only that month has keeps its price.
-fn tariff(lines: &UtilityLines, added: Price, park: Park<'_>) -> (CalendarTariff, NamedDays) {
+pub(super) fn tariff(
+    lines: &UtilityLines,
+    added: Price,
+    park: Park<'_>,
+) -> (CalendarTariff, NamedDays) {
     let previous = LocalMonth(lines.month.0.saturating_sub(1));
     let earlier = tariff_prices(previous, park);
     let price = |band: u8, month: LocalMonth| {
