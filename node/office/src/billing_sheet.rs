@@ -7,6 +7,7 @@ mod amounts;
 mod answers;
 mod charges;
 mod checks;
+mod fees;
 mod list;
 mod matching;
 mod payers;

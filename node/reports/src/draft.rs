@@ -8,7 +8,7 @@ use tr::tr;
 use wattle_checks::billing::{describe, remedy, stage};
 use wattle_checks::node::Problem;
 use wattle_client::api::{Draft, DraftMonth, Extent, Flag, FlagKind, MonthState, Position};
-use wattle_formats::bill::Bill;
+use wattle_formats::bill::{Bill, LineKind};
 use wattle_formats::books::{CheckCode, Reconciliation};
 use wattle_formats::registration::{Participant, ParticipantId};
 use wattle_market::interval::Timestamp;
@@ -185,6 +185,10 @@ impl<'a> DraftReport<'a> {
             document.push(Block::Figures(position_figures(position)));
         } else {
             document.table(self.totals());
+            let mut lines = self.month.bills.iter().flat_map(|own| &own.bill.lines);
+            if lines.any(|line| line.kind == LineKind::Fee) {
+                document.text(tr!("Fees recur until a sheet or a lease changes them."));
+            }
         }
         document
     }

@@ -10,6 +10,7 @@ use wattle_reports::changes::is_sheet_reason;
 use wattle_reports::comparison::is_beyond_tolerance;
 use wattle_words::shown;
 
+use super::fees::has_sheet_fee;
 use super::period::SheetPeriod;
 use super::{Conversion, ConvertedRow, RowStatus, registers};
 use crate::plan::reading_rule::wrong_day_text;
@@ -74,6 +75,14 @@ pub(super) fn add(conversion: &mut Conversion<'_>, records: &dyn Records) {
                 "The price is blank, so the park's tariff applies again."
             ));
         }
+
+        // A formula cannot calculate the fee of a row that was not read.
+        let is_unknown = row.source.is_unread && conversion.sheet.has(SheetRole::Fee);
+        row.values.has_lost_fee = row.values.fee.is_none()
+            && !is_unknown
+            && row
+                .point
+                .is_some_and(|point| has_sheet_fee(point, period.last, park, records));
     }
 }
 

@@ -233,8 +233,10 @@ fn point_cells(
         if capacity.is_some() && pass_on::is_exempt(point, period.last, park) {
             cells.insert("demand price", "none".to_owned());
         }
-        let is_read = rows.iter().all(|row| !row.source.is_unread);
-        let cleared = (is_read && conversion.sheet.has(SheetRole::Fee)).then(|| "none".to_owned());
+        let is_stated = rows.iter().any(|row| row.values.fee.is_some())
+            && rows.iter().all(|row| !row.source.is_unread);
+        let has_ended = rows.iter().all(|row| row.values.has_lost_fee);
+        let cleared = (is_stated || has_ended).then(|| "none".to_owned());
         if rows.iter().all(|row| row.values.has_lost_price) {
             cells.insert("tariff", TARIFF.0.to_string());
         }

@@ -41,6 +41,8 @@ pub(super) struct RowValues {
     pub(super) fee: Option<Money>,
     /// Whether its price is blank, although an earlier sheet gave it one.
     pub(super) has_lost_price: bool,
+    /// Whether it has no fee, although an earlier sheet gave its point one.
+    pub(super) has_lost_fee: bool,
 }
 
 impl RowValues {
