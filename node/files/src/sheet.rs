@@ -299,7 +299,17 @@ fn semicolon_sign(
 /// out, since headings often name the month.
 #[must_use]
 pub fn layout_key(bytes: &[u8]) -> Option<String> {
-    let sheet = read(bytes, &ReadOptions::default()).ok()?;
+    chosen_layout_key(bytes, &ReadOptions::default())
+}
+
+/// The same for the workbook's tab that some options choose. `None` while that is a question.
+#[must_use]
+pub fn chosen_layout_key(bytes: &[u8], options: &ReadOptions) -> Option<String> {
+    let tab = ReadOptions {
+        sheet: options.sheet.clone(),
+        ..ReadOptions::default()
+    };
+    let sheet = read(bytes, &tab).ok()?;
     let headings = Vec::from_iter(
         sheet
             .columns

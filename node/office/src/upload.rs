@@ -99,9 +99,13 @@ impl Upload {
     pub fn of_sheet(request: &[u8]) -> Upload {
         let (fields, bytes) = split(request);
         let mut upload = Upload::default();
-        upload.file.layout = sheet::layout_key(bytes).map(|it| with_sheets(it, bytes));
+        let options = options::parse(&fields);
+        let key = options
+            .iter()
+            .find_map(|options| sheet::chosen_layout_key(bytes, options));
+        upload.file.layout = key.map(|key| with_sheets(key, bytes));
 
-        let read = options::parse(&fields).and_then(|mut options| {
+        let read = options.and_then(|mut options| {
             options.can_ask = true;
             let sheet = sheet::read(bytes, &options)?;
             check_count(sheet.rows.len(), TENANT_ROWS_MAX)?;

@@ -79,17 +79,40 @@ async function fragmentOf(target, body) {
     /** A new file starts with the answers that were confirmed for its header row. */
     async function firstPreview() {
       if (earlier) {
-        const kept = earlier.map(([name, value]) => [name.replace(/^as:/, "kept:as"), value]);
-        return fetchPreview([...kept, ...offered]);
+        const answers = earlier.map(([name, value]) => [name.replace(/^as:/, "kept:as"), value]);
+        return fetchPreview([...answers, ...offered]);
       }
       const plain = await fetchPreview();
-      const { key, sheets } = layoutOf(plain);
+      const saved = savedAnswers(plain);
+      if (saved.length + offered.length === 0) return plain;
+      return fetchPreview([...kept(saved), ...offered]);
+    }
+
+    /** A workbook's headings, and with them their answers, are known once its tab is chosen. */
+    async function nextPreview() {
+      const next = await fetchPreview();
+      const isTab = (/** @type {string} */ option) => option.startsWith("sheet=");
+      const saved = savedAnswers(next).filter((option) => !isTab(option));
+      if (layoutOf(next).key === layoutOf(preview).key || saved.length === 0) return next;
+
+      const tabs = shownAnswers().map(([name, value]) => {
+        return name === "fill:sheet=NAME" ? `sheet=${value}` : value;
+      });
+      return fetchPreview([...kept([...saved, ...tabs.filter(isTab)]), ...offered]);
+    }
+
+    /** @param {ParentNode} root The answers that were confirmed for its header row. */
+    function savedAnswers(root) {
+      const { key, sheets } = layoutOf(root);
       const hasSameSheets = localStorage.getItem(`${key}:sheets`) === sheets;
-      const saved = (localStorage.getItem(key) ?? "")
+      return (localStorage.getItem(key) ?? "")
         .split("\n")
         .filter((option) => option && (hasSameSheets || !option.startsWith("sheet=")));
-      if (saved.length + offered.length === 0) return plain;
-      return fetchPreview([...saved.map((option, index) => [`kept:${index}`, option]), ...offered]);
+    }
+
+    /** @param {string[]} options */
+    function kept(options) {
+      return options.map((option, index) => [`kept:${`${index}`.padStart(4, "0")}`, option]);
     }
 
     /** A layout is confirmed once. After that, its grid opens only for a question or a change. */
@@ -111,21 +134,20 @@ async function fragmentOf(target, body) {
       if (sheets) localStorage.setItem(`${key}:sheets`, sheets);
     }
 
-    /** @param {string[][]} saved The answers until the first preview has its own. */
-    function answersOr(saved) {
+    /** The answers in the preview's form. */
+    function shownAnswers() {
       const form = preview.querySelector("form[data-answers]");
-      const fields = form instanceof HTMLFormElement ? [...new FormData(form)] : saved;
+      const fields = form instanceof HTMLFormElement ? [...new FormData(form)] : [];
       return fields.map(([name, value]) => [name, `${value}`]).filter(([, text]) => text);
     }
 
-    /** @param {string[][]} [saved] */
-    async function fetchPreview(saved = []) {
+    async function fetchPreview(answers = shownAnswers()) {
       const file = input.files?.[0];
       if (file && file.size >= Number(limit)) {
         throw new Problem({ name: "upload_too_large", detail: tooLarge });
       }
       content ??= await file?.arrayBuffer();
-      const body = new Blob([`${new URLSearchParams(answersOr(saved))}\n`, content ?? ""]);
+      const body = new Blob([`${new URLSearchParams(answers)}\n`, content ?? ""]);
       const target = `${upload}?lang=${document.documentElement.lang}`;
       return fetchFragment(target, body);
     }
@@ -135,7 +157,7 @@ async function fragmentOf(target, body) {
       preview.inert = input.disabled = true;
       progress.hidden = false;
       try {
-        preview.replaceChildren(await (preview.firstChild ? fetchPreview() : firstPreview()));
+        preview.replaceChildren(await (preview.firstChild ? nextPreview() : firstPreview()));
       } catch (error) {
         picker.scrollIntoView();
         throw error;
@@ -159,7 +181,7 @@ async function fragmentOf(target, body) {
           const { continues, month, amounts } = preview.querySelector("section")?.dataset ?? {};
           if (amounts) {
             localStorage.setItem(`sheet:${month}`, amounts);
-            await stored((store) => store.put({ month, content, answers: answersOr([]) }, "sheet"));
+            await stored((store) => store.put({ month, content, answers: shownAnswers() }, "sheet"));
           }
           // A billing sheet's readings follow its new rows.
           return signForm(form, current, continues === "" ? () => submitForm(picker) : leave);

@@ -41,11 +41,15 @@ pub(crate) fn read<T>(
     let can_ask = question::is_possible(settings);
     let folder = settings.data_dir().ok().map(|it| it.join(FOLDER));
     let folder = folder.filter(|it| can_ask || it.exists());
-    let key = match purpose {
-        BILLING_SHEET => wattle_files::sheet::layout_key,
-        _ => wattle_files::layout_key,
+    let given = meter_file::expand(words)?;
+    let chosen = meter_file::options(&Vec::from_iter(
+        given.iter().filter(|word| is_sheet(word)).cloned(),
+    ))?;
+    let key = || match purpose {
+        BILLING_SHEET => wattle_files::sheet::chosen_layout_key(bytes, &chosen),
+        _ => wattle_files::layout_key(bytes),
     };
-    let stem = folder.and_then(|it| Some(it.join(key(bytes)?)));
+    let stem = folder.and_then(|folder| Some(folder.join(key()?)));
     let path = stem
         .as_ref()
         .map(|it| it.with_extension(format!("{purpose}.txt")));
@@ -79,11 +83,7 @@ pub(crate) fn read<T>(
         retrying::read_to_string(it).is_ok_and(|text| !text.contains(FORMAT.trim_end()))
     });
 
-    let mut all = [
-        saved.clone().unwrap_or_default(),
-        meter_file::expand(words)?,
-    ]
-    .concat();
+    let mut all = [saved.clone().unwrap_or_default(), given].concat();
     let attempt = loop {
         let mut options = meter_file::options(&all)?;
         options.is_confirmed = is_confirmed;
@@ -93,7 +93,13 @@ pub(crate) fn read<T>(
             Err((how, open)) => {
                 meter_file::show(&how);
                 let answers: Option<Vec<_>> = open.iter().map(|it| ask(it, settings)).collect();
-                all.extend(answers.ok_or_else(|| open_questions_failure(open))?);
+                let answers = answers.ok_or_else(|| open_questions_failure(open))?;
+                // The headings, and with them the saved answers, are known once the tab is.
+                if purpose == BILLING_SHEET && answers.iter().any(|word| is_sheet(word)) {
+                    let words = [words, &answers].concat();
+                    return self::read(bytes, &words, purpose, fields, settings, read);
+                }
+                all.extend(answers);
             }
         }
     };
