@@ -147,10 +147,6 @@ impl Cost {
         }
     }
 
-    pub(super) fn is_credit(self) -> bool {
-        matches!(self, Cost::Adjustments(amount) | Cost::Remainder(amount) if amount < 0)
-    }
-
     /// Its name and size, as a part of a sentence.
     pub(super) fn text(self) -> String {
         match self {
