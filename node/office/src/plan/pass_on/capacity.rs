@@ -86,6 +86,10 @@ fn divide(
     park: Park<'_>,
     records: &dyn Records,
 ) -> Result<CapacityPrices, Refusal> {
+    if !charge.is_capacity && !has_stated_ratings(month, park) {
+        return Err(missing_ratings());
+    }
+
     exempt_assumed(month, plan, park)?;
     let capacities = add_contracts(month, plan, park, records);
     let used = (capacities.let_out + capacities.landlords).max(1);
@@ -107,12 +111,27 @@ fn divide(
 
     // The assumed ratings must not dilute the others' shares.
     let connected = size + (capacities.assumed * size).div_ceil(size.max(used));
-    Ok(CapacityPrices {
+    let prices = CapacityPrices {
         connected_w: u32::try_from(connected).unwrap_or(u32::MAX),
         capacity: price,
         grid_fee: Price::ZERO,
         load_factor_bp: 0,
-    })
+    };
+    // A few stated kVA would bear all of a demand charge, at a price that the ledger rejects.
+    if !charge.is_capacity && !prices.is_valid() {
+        return Err(missing_ratings());
+    }
+    Ok(prices)
+}
+
+fn missing_ratings() -> Refusal {
+    Refusal::new(
+        tr!("the demand charge is divided by the tenants' kVA, which is missing"),
+        tr!(
+            "state each tenant's kVA in the billing sheet or the tenant list first, or do not pass \
+             this charge on"
+        ),
+    )
 }
 
 /// The tenants' points that would pay for a rating which nobody stated.
