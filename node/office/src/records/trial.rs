@@ -8,9 +8,9 @@ use wattle_client::api::{Extent, Registry};
 use wattle_formats::books::{Books, Check, CheckCode, Reconciliation};
 use wattle_formats::event::Action;
 use wattle_formats::keys::PublicKey;
-use wattle_formats::record::PlantRating;
+use wattle_formats::record::{PlantRating, SharingRule};
 use wattle_formats::registration::{Participant, Role};
-use wattle_market::interval::Timestamp;
+use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_market::invoice::round_to_fen;
 use wattle_market::units::Money;
 use wattle_reports::reconciliation::ReconciliationReport;
@@ -89,6 +89,7 @@ pub fn trial_with(
             Drafted::new(&old, ledger.state(), park.registry),
             Drafted::new(&new, rehearsal.state(), &after),
             &after.participants,
+            &|month| awaits_shared_energy(month, &actions, &after),
         );
         Effect {
             derived: derived.into_iter().map(|it| it.text).collect(),
@@ -100,6 +101,15 @@ pub fn trial_with(
         rejection,
         effect: effect.unwrap_or_default(),
     }
+}
+
+/// Whether a month shares energy, which only its approval calculates from the final inputs.
+fn awaits_shared_energy(month: LocalMonth, actions: &[Action], registry: &Registry) -> bool {
+    let calculates = |action: &Action| {
+        matches!(action, Action::Record(record)
+            if record.shared_energy().is_some_and(|shared| shared.month == month))
+    };
+    registry.sharing_rule(month).is_some_and(SharingRule::is_on) && !actions.iter().any(calculates)
 }
 
 /// The registry of a ledger on which some actions were rehearsed. A state keeps no records.
@@ -177,7 +187,12 @@ impl<'a> Drafted<'a> {
     }
 }
 
-fn compare(before: Drafted<'_>, after: Drafted<'_>, participants: &[Participant]) -> Effect {
+fn compare(
+    before: Drafted<'_>,
+    after: Drafted<'_>,
+    participants: &[Participant],
+    awaits_share: &dyn Fn(LocalMonth) -> bool,
+) -> Effect {
     let mut effect = Effect {
         is_drafted: !after.months.is_empty(),
         ..Effect::default()
@@ -220,22 +235,27 @@ fn compare(before: Drafted<'_>, after: Drafted<'_>, participants: &[Participant]
                 billed: Money(billed),
             });
         }
+        let is_partial = awaits_share(month);
+        let is_shown = effect.bills.iter().any(|bill| bill.month == month)
+            || effect.landlord.iter().any(|result| result.month == month);
+        if is_partial && is_shown {
+            effect.before_shared_energy.push(month);
+        }
         if let Some((old, new)) = old.zip(new) {
-            effect
-                .new_failures
-                .extend(failures_only_in(new, old, participants));
-            effect
-                .resolved_failures
-                .extend(failures_only_in(old, new, participants));
+            let only_in = |own, other| failures_only_in(own, other, is_partial, participants);
+            effect.new_failures.extend(only_in(new, old));
+            effect.resolved_failures.extend(only_in(old, new));
         }
     }
 
     effect
 }
 
+/// The margin of a month that `awaits_share` is not known yet.
 fn failures_only_in(
     own: &Reconciliation,
     other: &Reconciliation,
+    awaits_share: bool,
     participants: &[Participant],
 ) -> Vec<String> {
     let subject = |it: &Check| (it.code, it.participant, it.meter);
@@ -244,7 +264,8 @@ fn failures_only_in(
     // These books have read no payments, so they cannot be expected to balance.
     let failures = own
         .failures()
-        .filter(|it| it.code != CheckCode::Identity && !shared.contains(&subject(it)));
+        .filter(|it| it.code != CheckCode::Identity && !shared.contains(&subject(it)))
+        .filter(|check| !awaits_share || check.code != CheckCode::Margin);
     let others = ReconciliationReport::among(other, participants).excesses();
     let excesses = report
         .excesses()
