@@ -94,8 +94,8 @@ pub(crate) struct Body<'a> {
     has_thousands: bool,
     /// Whether the user says that a point in a number separates thousands.
     has_thousands_points: bool,
-    /// The unit of money in a title or a footnote.
-    stated_unit: Option<String>,
+    /// The scaled or foreign unit of money in a title or a footnote.
+    unusual_unit: Option<String>,
     /// The units of energy and power in the titles.
     title_units: Vec<Unit>,
 }
@@ -224,11 +224,11 @@ fn body<'a>(
         has_thousands: false,
         has_thousands_points: false,
         title_units: notation::title_units(&rows[..at]),
-        stated_unit: rows[..at]
+        unusual_unit: rows[..at]
             .iter()
             .chain(skipped)
             .flat_map(|row| &row.cells)
-            .find_map(|it| amounts::stated_unit(it)),
+            .find_map(|it| amounts::unusual_unit(it)),
     })
 }
 
@@ -433,7 +433,7 @@ fn columns(
                 .any(|it| it.ends_with(|sign: char| sign.is_ascii_digit()));
             let qualifier = own
                 .or(body
-                    .stated_unit
+                    .unusual_unit
                     .clone()
                     .filter(|_| amounts::holds_money(field.name)))
                 .filter(|it| is_bare && !amounts::is_plain(it));

@@ -384,15 +384,16 @@ fn columns(
     let rows = Vec::from_iter(own.map(|meter| meter.row));
     let proposals = proposals::roles(&headings, &rows);
     let assigned = options.assigned(&headers, |at| proposals[at].role.is_none())?;
-    let titles = header.titles(all).iter().flat_map(|it| &it.cells);
-    let money_unit = titles.filter_map(|it| amounts::stated_unit(it)).next();
+    let mut titles = header.titles(all).iter().flat_map(|it| &it.cells);
+    let unit_note = titles.find(|title| amounts::unusual_unit(title).is_some());
 
     let column = |(at, header): (usize, &String)| {
         let is_guess = proposals[at].is_guess;
         let proposed = proposals[at].role.filter(|_| !is_guess || !options.can_ask);
         let role = assigned[at].map(SheetRole::parse).transpose()?.or(proposed);
         let cells = Vec::from_iter(rows.iter().map(|it| it.cell(at)));
-        let objection = role.and_then(|it| objection(it, header, &cells, money_unit.as_deref()));
+        let objection =
+            role.and_then(|it| objection(it, header, &cells, unit_note.map(String::as_str)));
 
         let by_heading = proposals::by_heading(header);
         let may_be_amount = match by_heading {
@@ -415,18 +416,26 @@ fn columns(
     headers.iter().enumerate().map(column).collect()
 }
 
-/// Each role has one unit, which the heading and the size of the numbers must not contradict.
+/// Each role has one unit, which the heading, the size of the numbers and a note about an unusual
+/// unit of money must not contradict.
 fn objection(
     role: SheetRole,
     header: &str,
     cells: &[&str],
-    money_unit: Option<&str>,
+    unit_note: Option<&str>,
 ) -> Option<String> {
     let name = format!("{:?}", truncate_value(header));
     let is_money = role.basis().is_some();
-    let is_myriad = words::unit_shift(header) != 0 && !role.is_text()
-        || is_money
-            && (header.contains("万元") || money_unit.is_some_and(|it| !amounts::is_plain(it)));
+    if let Some(note) = unit_note.filter(|_| is_money) {
+        return Some(tr!(
+            "the note {0} gives column {1} another unit than CNY, so convert it in the \
+             spreadsheet, and correct the note",
+            format!("{:?}", truncate_value(note)),
+            name
+        ));
+    }
+    let is_myriad =
+        words::unit_shift(header) != 0 && !role.is_text() || is_money && header.contains("万元");
     if is_myriad {
         return Some(tr!(
             "column {} is in another unit than kWh or CNY, so convert it in the spreadsheet",

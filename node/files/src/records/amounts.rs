@@ -133,15 +133,31 @@ pub(super) fn is_qualifier(cell: &str) -> bool {
     is_side || is_scale
 }
 
-/// The unit of money that a title such as `单位：万元` states for the whole table.
-pub(crate) fn stated_unit(title: &str) -> Option<String> {
+/// The scaled or foreign unit of money that a title such as `单位：万元` states for the whole table.
+/// A title can list several units, as in `单位：度、元`.
+pub(crate) fn unusual_unit(title: &str) -> Option<String> {
     let title = normalize_text(title);
-    let (label, unit) = title.split_at(title.rfind([':', '为'])?);
-    let unit = &unit[unit.chars().next()?.len_utf8()..];
-    let unit = unit.trim_matches([')', ' ', '。']);
-    (label.ends_with("单位") && unit.ends_with('元')
-        || label.ends_with("unit") && names_currency(unit))
-    .then(|| unit.to_owned())
+    let (label, units) = title.split_at(title.rfind([':', '为'])?);
+    let units = &units[units.chars().next()?.len_utf8()..];
+    let units = units.trim_matches([')', ' ', '。']);
+
+    let unusual = if label.ends_with("单位") && names_currency(units) {
+        let mut parts = units.split(['、', ',', ';', '/', ' ', '(', ')', '和']);
+        parts.find(|part| is_other_yuan(part) || words::unit_shift(part) != 0)
+    } else if label.ends_with("unit") {
+        let reversed = |part: &str| Vec::from_iter(part.rsplit('/')).join("/");
+        let mut parts = units.split([',', ';']).map(str::trim);
+        parts.find(|part| names_currency(part) && !is_plain(part) && !is_plain(&reversed(part)))
+    } else {
+        None
+    };
+    unusual.map(str::to_owned)
+}
+
+/// Whether a word is a multiple of the yuan, like 万元, or a foreign currency, like 美元.
+fn is_other_yuan(word: &str) -> bool {
+    let before = word.trim_end_matches("人民币").strip_suffix('元');
+    before.is_some_and(|before| !["", "人民币"].contains(&before))
 }
 
 /// Whether a field's role is one to which such a unit applies.
