@@ -103,6 +103,8 @@ pub struct SheetRow {
     pub is_hidden: bool,
     /// Whether it is certainly no electricity meter's, like a subtotal or a row of another table.
     pub is_unrelated: bool,
+    /// Whether it stands below the total and lacks a meter's readings, like the utility's figures.
+    pub is_below_total: bool,
     /// Whether its energy and amounts were calculated from a blank reading, and are left out.
     pub is_unread: bool,
     /// The price of each time-of-use band, if its meter has a row for each.

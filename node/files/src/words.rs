@@ -360,6 +360,14 @@ pub(crate) fn is_reading_day(header: &str) -> bool {
         .any(|word| header.contains(word))
 }
 
+/// Whether a label such as 计费期间 names the period of the readings. 租赁期间 does not.
+pub(crate) fn is_billing_period(label: &str) -> bool {
+    const SUBJECTS: &str = "用电|计费|电费|结算|账期|账单|抄表|统计|本期|billing|reading";
+    let label = plain(label);
+    let has_subject = SUBJECTS.split('|').any(|word| label.contains(word));
+    has_subject && !label.contains('上') || is_listed("期间|周期|起止日期|起止时间|period", &label)
+}
+
 /// Which end of the values' period a header such as 用电开始时间 names. 合同开始时间 names none.
 pub(crate) fn period_bound(header: &str) -> Option<Stamps> {
     let header = plain(header);

@@ -38,6 +38,10 @@ impl RowReader<'_> {
         let mut name_above = None;
         let mut counts = BTreeMap::new();
         for row in &mut all {
+            let is_below = self.total_line.is_some_and(|line| line < row.line);
+            row.is_below_total = is_below && !row.is_unrelated && !self.has_readings(row);
+            row.is_unrelated |= row.is_below_total;
+
             row.continue_name(name_above);
             name_above = row.get(SheetRole::Name).map(str::to_owned);
             row.drop_unread_results();
@@ -81,6 +85,7 @@ impl RowReader<'_> {
             is_continued: false,
             is_hidden: self.hidden.contains(&row.line),
             is_unrelated: meter.section == Section::OtherTable || self.is_summary(row),
+            is_below_total: false,
             is_unread: false,
             band_prices: Vec::new(),
             numbers: BTreeMap::from_iter(
@@ -101,6 +106,22 @@ impl RowReader<'_> {
         };
         self.total_line.is_some_and(|line| line < row.line)
             && self.columns.iter().enumerate().any(is_label)
+    }
+
+    /// Whether a row has what its sheet has for a meter. A single figure can stand in any column.
+    fn has_readings(&self, row: &SheetRow) -> bool {
+        use SheetRole::{CurrentBand, Energy, Meter, Previous, PreviousBand, Register};
+        let is_current = |role: &SheetRole| matches!(role, Register | CurrentBand(_));
+        let is_companion = |role: &SheetRole| matches!(role, Meter | Previous | PreviousBand(_));
+        let columns = Vec::from_iter(self.columns.iter().filter_map(|column| column.role));
+        let filled = Vec::from_iter(row.values.iter().map(|(role, _)| *role));
+
+        let has_reading = if columns.iter().any(is_current) {
+            filled.iter().any(is_current)
+        } else {
+            filled.contains(&Energy)
+        };
+        has_reading && (filled.iter().any(is_companion) || !columns.iter().any(is_companion))
     }
 
     /// Gives a row its key and its answers. `counts` has the uses of each key so far.

@@ -233,6 +233,16 @@ fn notes(conversion: &Conversion<'_>) -> Vec<String> {
             "No row is the main meter, so the losses are calculated from the utility's bill."
         ));
     }
+    let skipped = conversion.rows.iter();
+    let skipped =
+        skipped.filter(|row| row.source.is_below_total && row.status == RowStatus::Omitted);
+    let skipped = Vec::from_iter(skipped.map(|row| row.source.line));
+    all.extend((!skipped.is_empty()).then(|| {
+        tr!(
+            "These lines are left out, because they are below the total and have no readings: {}.",
+            line_numbers(&skipped)
+        )
+    }));
     let unused = conversion.sheet.unused_answers.iter();
     all.extend(unused.map(|answer| tr!("The answer {} names no row of this sheet.", answer)));
     let free = rows().filter(|row| row.values.price.is_some_and(|own| own.price == Price::ZERO));

@@ -210,7 +210,8 @@ impl<'a> Directory<'a> {
         }
         // The registry remembers that somebody pays for a row which seems to be left out.
         let is_doubtful = |row: &&mut ConvertedRow<'_>| {
-            row.kind == RowKind::Omitted && row.answers.kind.is_none() && !row.source.is_unrelated
+            let may_be_meter = !row.source.is_unrelated || row.source.is_below_total;
+            row.kind == RowKind::Omitted && row.answers.kind.is_none() && may_be_meter
         };
         for row in rows
             .iter_mut()
