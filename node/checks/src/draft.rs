@@ -231,12 +231,9 @@ fn park_flags(
         Fact::RunHeld { interval, .. } => Some(FlagKind::Held { first: interval }),
         _ => None,
     });
-    let main = state
-        .registry
-        .boundary()
-        .iter()
-        .next()
-        .is_none()
+    let mut mains = state.registry.boundary().iter();
+    let main = mains
+        .all(|main| main.kind != MeterKind::Import)
         .then_some(FlagKind::NoMainMeter);
     [bill, spot, held, main].into_iter().flatten().collect()
 }

@@ -10,6 +10,7 @@ use crate::Park;
 use crate::checklist::Month;
 use crate::entry::tariff;
 use crate::plan::derive::tariff_at;
+use crate::plan::reading_rule::has_import_meter;
 use crate::price_basis::is_placeholder;
 
 /// The state of each step that comes before the first readings.
@@ -46,7 +47,7 @@ impl FirstDay {
                 .values()
                 .any(|version| is_placeholder(version, month.month, registry)),
             has_tenants: !registry.meters.is_empty(),
-            has_main_meter: !registry.boundary.is_empty(),
+            has_main_meter: has_import_meter(registry),
             has_balances: payments.any(|it| it.is_opening()),
         };
         (park.genesis.is_move_in() || !steps.has_tenants || !steps.has_payee).then_some(steps)

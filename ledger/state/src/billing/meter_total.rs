@@ -45,7 +45,10 @@ impl MeterTotal {
         period: (DeliveryInterval, DeliveryInterval),
     ) -> Option<MeterTotal> {
         let all = || state.registry.boundary().iter();
-        all().find(|main| main.from <= period.0)?;
+        // An import meter shows that a park without an export meter exports nothing, but not
+        // the reverse.
+        all()
+            .find(|main| main.from <= period.0 && [kind, MeterKind::Import].contains(&main.kind))?;
         let mut sum = MeterTotal::default();
         for main in all().filter(|main| main.kind == kind && main.from <= period.1) {
             let total = MeterTotal::of(state, &state.registry.device(main.id)?, period)?;

@@ -19,6 +19,10 @@ impl State {
         let terms = self.final_park_terms(period.last);
         let mut inputs = SolarInputs::default();
         inputs.has_export_meter = self.has_export_meter(period.last);
+        inputs.lacks_import_meter = !registry
+            .boundary()
+            .iter()
+            .any(|main| main.kind == MeterKind::Import && main.from <= period.last);
         inputs.has_spot_feed_in = registry
             .spot()
             .at(period.last)

@@ -199,6 +199,11 @@ pub(crate) fn wrong_day_text(day: u8) -> String {
     )
 }
 
+pub(crate) fn has_import_meter(registry: &Registry) -> bool {
+    let mut mains = registry.boundary.iter();
+    mains.any(|main| main.kind == MeterKind::Import)
+}
+
 pub(crate) fn has_periodic_meters(registry: &Registry) -> bool {
     let meters = registry.billing.iter().flat_map(|it| &it.meters);
     meters

@@ -14,6 +14,7 @@ use wattle_words::{moment::of_month, shown};
 
 use super::correction::{Correction, Input, LateBill};
 use super::pass_on::PassOn;
+use super::reading_rule::has_import_meter;
 use super::{Doubt, DoubtCode, Plan, utility_lines};
 use crate::utility_bill::{items, unallocated};
 use crate::{Park, Records};
@@ -415,7 +416,11 @@ pub(crate) fn assess(
         (None, None) => return None,
         (Some(open), _) => ([open.imported, open.exported], None),
         (_, Some(closed)) => (
-            [closed.imported, closed.exported],
+            // The ledger sums no import meters to zero.
+            [
+                closed.imported.filter(|_| has_import_meter(park.registry)),
+                closed.exported,
+            ],
             Some(WattHours(-closed.net.0)),
         ),
     };

@@ -90,7 +90,9 @@ impl Books {
             .closes
             .get(&LocalMonth::of(range.first, utc_offset_minutes));
         let close = close.filter(|it| range.span(it.sums.range()) == range);
+        // The ledger sums no import meters to zero.
         let metered = close.and_then(|it| Some(it.sums.main_meter?.0));
+        let metered = metered.filter(|imported| imported.0 > 0);
         let billed = close.and_then(|it| Some(it.utility_bill.as_ref()?.imported));
         let is_shifted = close.is_some_and(|it| self.is_main_meter_shifted(&it.sums));
         let measured = metered.filter(|_| !is_shifted).or(billed);

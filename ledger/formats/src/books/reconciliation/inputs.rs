@@ -97,6 +97,8 @@ bincode::impl_borrow_decode!(Restored);
 pub struct SolarInputs {
     /// Whether a main meter counts the park's export.
     pub has_export_meter: bool,
+    /// Whether no main meter counts its import, so that the ledger's sum of zero means nothing.
+    pub lacks_import_meter: bool,
     /// Whether the feed-in price follows the spot market.
     pub has_spot_feed_in: bool,
     /// The points that are registered with a plant.

@@ -128,7 +128,7 @@ impl<'a> Neighborhood<'a> {
             };
             let main_days = own
                 .iter()
-                .map(|it| it.close.sums.main_meter.and(Some(it.grid_period())));
+                .map(|it| it.read_main_meter().and(Some(it.grid_period())));
             windows.extend(joined(main_days).map(|it| window(it, true)));
             windows
                 .extend(joined(own.iter().map(|it| Some(it.period()))).map(|it| window(it, false)));

@@ -11,12 +11,18 @@ use crate::registration::MeterKind;
 use wattle_market::units::WattHours;
 
 impl ClosedMonth<'_> {
+    /// The main meters' totals, if they were read at both ends. The ledger sums no import meters to
+    /// zero, although the import is then unknown.
+    pub(super) fn read_main_meter(&self) -> Option<MainMeterTotals> {
+        let lacks_meter = self
+            .solar_inputs()
+            .is_some_and(|inputs| inputs.lacks_import_meter);
+        let totals = self.close.sums.main_meter;
+        totals.filter(|(imported, _)| imported.0 > 0 || !lacks_meter)
+    }
+
     pub(super) fn main_meter(&self) -> Option<(GridSource, MainMeterTotals)> {
-        let exact = self
-            .close
-            .sums
-            .main_meter
-            .map(|it| (GridSource::MainMeter, it));
+        let exact = self.read_main_meter().map(|it| (GridSource::MainMeter, it));
         exact.or_else(|| Some((GridSource::MainMeterProrated, self.inputs?.main_meter?)))
     }
 
@@ -41,7 +47,7 @@ impl ClosedMonth<'_> {
         let billed = self.close.utility_bill.as_ref();
         let billed = billed.map(|it| (GridSource::UtilityBill, (it.imported, it.exported)));
         // The utility measured the days that a main meter without its closing reading prorates.
-        let is_read = self.close.sums.main_meter.is_some();
+        let is_read = self.read_main_meter().is_some();
         let sources = if is_read {
             [self.main_meter(), billed]
         } else {

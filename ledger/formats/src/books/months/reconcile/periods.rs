@@ -70,7 +70,7 @@ impl ClosedMonth<'_> {
         }
 
         let fits = |lead| {
-            let (imported, _) = self.close.sums.main_meter?;
+            let (imported, _) = self.read_main_meter()?;
             let bill = self.close.utility_bill.as_ref()?;
             let prorated = ReadingPeriod { lead, ..period }.prorated(imported, month.into());
             let usual = LIMITS.tolerance_range(prorated, bill, LIMITS.utility_energy_percent);
@@ -122,7 +122,7 @@ impl ClosedMonth<'_> {
 
         let bill = self.close.utility_bill.as_ref()?;
         let billed = i128::from(bill.imported.0);
-        let (metered, billed, days) = match self.close.sums.main_meter.zip(period.main) {
+        let (metered, billed, days) = match self.read_main_meter().zip(period.main) {
             Some(((imported, _), days)) => (imported.0.into(), billed, days),
             None => (
                 self.net_use(),
@@ -168,7 +168,7 @@ impl ClosedMonth<'_> {
     pub(super) fn grid_period(&self) -> IntervalRange {
         let aligned = self
             .reading_period()
-            .filter(|_| self.close.sums.main_meter.is_some())
+            .filter(|_| self.read_main_meter().is_some())
             .and_then(|it| it.main.or(it.interval_difference.and(Some(it.tenants))));
         aligned.map_or(self.period(), |it| self.with_lead(it.into()))
     }
@@ -178,7 +178,7 @@ impl ClosedMonth<'_> {
     pub(super) fn interval_difference(&self) -> i128 {
         let period = self
             .reading_period()
-            .filter(|_| self.close.sums.main_meter.is_some());
+            .filter(|_| self.read_main_meter().is_some());
         let Some(period) = period else {
             return 0;
         };
@@ -298,7 +298,7 @@ impl ClosedMonth<'_> {
         let month = self.period();
         let main = self
             .reading_period()
-            .filter(|_| self.close.sums.main_meter.is_some())
+            .filter(|_| self.read_main_meter().is_some())
             .and_then(|it| it.main);
         let unshared = main.map_or(0, |it| month.distance(it.into()));
         (unshared.into(), month.length().max(1))
@@ -306,7 +306,7 @@ impl ClosedMonth<'_> {
 
     /// The days that the main meter's totals cover. Prorated ones are those of the month.
     pub(super) fn main_period(&self) -> IntervalRange {
-        let read = self.close.sums.main_meter.and(self.reading_period());
+        let read = self.read_main_meter().and(self.reading_period());
         let read = read.and_then(|it| it.main);
         read.map_or(self.period(), |it| self.with_lead(it.into()))
     }

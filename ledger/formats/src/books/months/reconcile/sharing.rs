@@ -108,7 +108,7 @@ impl ClosedMonth<'_> {
 
     /// The totals of the main meter and of the utility bill, before either was corrected.
     fn totals_at_close(&self) -> [Option<MainMeterTotals>; 2] {
-        let mut main = self.close.sums.main_meter;
+        let mut main = self.read_main_meter();
         let mut bill = self
             .close
             .utility_bill
