@@ -3,7 +3,6 @@
 use tr::tr;
 use wattle_defaults::park::TARIFF;
 use wattle_files::sheet::{BillingSheet, RowKind, SheetRole};
-use wattle_formats::registration::MeterKind;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::Price;
 use wattle_reports::changes::is_sheet_reason;
@@ -13,7 +12,7 @@ use wattle_words::shown;
 use super::fees::has_sheet_fee;
 use super::period::SheetPeriod;
 use super::{Conversion, ConvertedRow, RowStatus, registers};
-use crate::plan::reading_rule::wrong_day_text;
+use crate::plan::reading_rule::{has_import_meter, unmeasured_losses, wrong_day_text};
 use crate::plan::tenancy::held_since;
 use crate::plan::tenants::line_numbers;
 use crate::plan::{Doubt, DoubtCode};
@@ -205,6 +204,24 @@ fn misused_total(conversion: &Conversion<'_>) -> Option<Doubt> {
     Some(Doubt::blocking_doubt(DoubtCode::ImplausiblePrice, text))
 }
 
+/// What follows for the losses, if a sheet registers meters but no main meter.
+fn missing_main_meter(conversion: &Conversion<'_>) -> Option<String> {
+    let (period, park) = (&conversion.period, conversion.park);
+    let rows = || conversion.rows.iter();
+    let is_main =
+        |row: &ConvertedRow<'_>| row.kind == RowKind::MainMeter && row.status != RowStatus::Omitted;
+    let has_main = has_import_meter(park.registry) || rows().any(is_main);
+    if has_main || rows().all(|row| row.status != RowStatus::New) {
+        return None;
+    }
+
+    let recorded = park.registry.reading_rule(period.last).map(|rule| rule.day);
+    let day = period.sets_reading_day(park).or(recorded);
+    Some(unmeasured_losses(day, park.registry).unwrap_or_else(|| {
+        tr!("No row is the main meter, so the losses are calculated from the utility's bill.")
+    }))
+}
+
 fn notes(conversion: &Conversion<'_>) -> Vec<String> {
     let (period, park) = (&conversion.period, conversion.park);
     let rows = || {
@@ -220,19 +237,7 @@ fn notes(conversion: &Conversion<'_>) -> Vec<String> {
         )
     }));
 
-    let has_main = park
-        .registry
-        .boundary
-        .iter()
-        .any(|it| it.kind == MeterKind::Import);
-    if !has_main
-        && rows().all(|it| it.kind != RowKind::MainMeter)
-        && rows().any(|it| it.status == RowStatus::New)
-    {
-        all.push(tr!(
-            "No row is the main meter, so the losses are calculated from the utility's bill."
-        ));
-    }
+    all.extend(missing_main_meter(conversion));
     let skipped = conversion.rows.iter();
     let skipped =
         skipped.filter(|row| row.source.is_below_total && row.status == RowStatus::Omitted);

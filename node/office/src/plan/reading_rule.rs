@@ -27,6 +27,9 @@ pub(crate) const READING_DAY_MAX: u8 = 28;
 /// Readings up to this day of a month are those of its turn, like those after [`READING_DAY_MAX`].
 const TURN_LAST_DAY: u8 = 3;
 
+/// The days on which a round is too far from the month's turn to be compared with a utility bill.
+const MID_MONTH_DAYS: std::ops::Range<u8> = 5..READING_DAY_MAX;
+
 /// What the office asks for. Whatever it leaves open stays as it is.
 #[derive(Debug, Clone, Copy, Default)]
 #[non_exhaustive]
@@ -197,6 +200,24 @@ pub(crate) fn wrong_day_text(day: u8) -> String {
         day,
         format!("wattle registrar start --reading-day {day}")
     )
+}
+
+/// The day on which a month's meters are read by hand, if any are.
+pub(crate) fn hand_reading_day(month: LocalMonth, park: Park<'_>) -> Option<u8> {
+    let last = IntervalRange::of_month(month, park.offset()).last;
+    let rule = park.registry.reading_rule(last)?;
+    has_periodic_meters(park.registry).then_some(rule.day)
+}
+
+/// Why nothing measures the losses under a reading day, and the remedy. `None` if something does.
+pub(crate) fn unmeasured_losses(day: Option<u8>, registry: &Registry) -> Option<String> {
+    let day = day.filter(|day| MID_MONTH_DAYS.contains(day) && !has_import_meter(registry))?;
+    Some(tr!(
+        "The losses cannot be measured or shared, because the park has no main meter and the \
+         utility's bill does not end on day {}. Add the main meter's row to the billing sheet or \
+         the tenant list.",
+        day
+    ))
 }
 
 pub(crate) fn has_import_meter(registry: &Registry) -> bool {

@@ -23,8 +23,9 @@ use wattle_words::{moment, shown};
 
 use super::derive::Derived;
 use super::lease::{LeaseChange, LeasePlanner};
+use super::reading_rule::{hand_reading_day, unmeasured_losses};
 use super::tenants::dated;
-use super::{Plan, Refusal};
+use super::{Doubt, DoubtCode, Plan, Refusal};
 use crate::{Park, directory};
 
 /// The landlord's metering points that have not ended by a month. They can be common areas.
@@ -120,6 +121,12 @@ pub fn set_rule(
     plan.show(tr!("Shared among the tenants"), format!("{old} → {new}"));
     if rule.is_on() {
         plan.notes.extend(consequences(last, park));
+    }
+
+    let unmeasured = unmeasured_losses(hand_reading_day(rule.from, park), registry);
+    if let Some(text) = unmeasured.filter(|_| rule.shares_losses) {
+        plan.doubts
+            .push(Doubt::question(DoubtCode::UnmeasuredLosses, text));
     }
     Ok(plan)
 }

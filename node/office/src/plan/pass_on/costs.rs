@@ -8,6 +8,7 @@ use wattle_words::shown;
 
 use super::{PassOn, billed_period, common_areas};
 use crate::Park;
+use crate::plan::reading_rule::{hand_reading_day, unmeasured_losses};
 
 /// A bill with the office's choices for its month.
 pub(super) struct ChosenBill<'a> {
@@ -70,7 +71,9 @@ impl ChosenBill<'_> {
             .common_areas
             .as_ref()
             .is_some_and(|it| !it.is_empty());
-        let of_losses = bearer(self.shares_losses(), Bearer::Shares, has_uplift);
+        let unmeasured = unmeasured_losses(hand_reading_day(lines.month, park), park.registry);
+        let shares = unmeasured.map_or(Bearer::Shares, |_| Bearer::Landlord);
+        let of_losses = bearer(self.shares_losses(), shares, has_uplift);
 
         // The charge for losses that no band includes is a part of the remainder, unless shared.
         let unlisted = lines.unlisted_losses(self.imported);

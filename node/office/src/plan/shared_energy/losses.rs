@@ -13,6 +13,7 @@ use wattle_words::shown;
 
 use super::{Awaited, Sharing, is_awaited, is_read_within};
 use crate::Park;
+use crate::plan::reading_rule::{hand_reading_day, unmeasured_losses};
 
 /// Adds the month's losses to its common areas.
 pub(super) fn share(
@@ -60,7 +61,9 @@ pub(super) fn share(
     sharing.shared.losses = shared;
     sharing.balance = Some(balance);
     sharing.is_measured &= balance.basis == LossBasis::Measured;
-    sharing.remarks.extend(remark(&balance, reconciliation));
+    sharing
+        .remarks
+        .extend(remark(&balance, reconciliation, park));
 }
 
 /// Whether a meter has only its opening register. The reconciliation also calls a meter unread in
@@ -114,9 +117,16 @@ fn rate_dependent(own: &DraftBill) -> i128 {
     lines.map(|it| i128::from(it.amount.0)).sum()
 }
 
-fn remark(balance: &LossBalance, reconciliation: &Reconciliation) -> Option<String> {
+fn remark(
+    balance: &LossBalance,
+    reconciliation: &Reconciliation,
+    park: Park<'_>,
+) -> Option<String> {
     match (balance.basis, balance.last_rate_bp) {
-        (LossBasis::Unaligned, _) => Some(unaligned_text(reconciliation)),
+        (LossBasis::Unaligned, _) => {
+            unmeasured_losses(hand_reading_day(balance.month, park), park.registry)
+                .or_else(|| Some(unaligned_text(reconciliation)))
+        }
         (LossBasis::Provisional, None) => Some(tr!(
             "The losses are not shared yet, because a meter was not read. The next month in which \
              all meters are read shares them."
