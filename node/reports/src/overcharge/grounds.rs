@@ -1,7 +1,9 @@
 //! What a month's answer rests on, and what would settle it.
 
 use tr::tr;
-use wattle_formats::books::{ComparedFlows, EnergyComparison, Overcharge, OverchargeObstacle};
+use wattle_formats::books::{
+    BandComparison, ComparedFlows, EnergyComparison, Overcharge, OverchargeObstacle,
+};
 use wattle_formats::metering::BANDS;
 use wattle_formats::record::BasicCharge;
 use wattle_market::interval::LocalMonth;
@@ -18,6 +20,7 @@ pub(super) struct Grounds {
     obstacles: Vec<OverchargeObstacle>,
     excused: Money,
     band_prices: Option<[Option<Price>; BANDS]>,
+    oversold_band: Option<BandComparison>,
     basic_charge: Option<BasicCharge>,
     confirmed_bp: Option<u32>,
     comparison: Option<EnergyComparison>,
@@ -37,6 +40,7 @@ impl Grounds {
                 Money::ZERO
             },
             band_prices: verdict.band_prices,
+            oversold_band: verdict.oversold_band.filter(|_| verdict.limit.is_weighted),
             basic_charge: verdict.basic_charge,
             confirmed_bp: verdict.confirmed_bp,
             comparison: verdict.energy_comparison,
@@ -46,7 +50,9 @@ impl Grounds {
     /// One text for each obstacle.
     pub(super) fn doubts(&self) -> Vec<String> {
         let text = |obstacle: &OverchargeObstacle| match (obstacle, self.confirmed_bp) {
-            (OverchargeObstacle::BilledEnergy, Some(share)) => self.unconfirmed_text(share),
+            (OverchargeObstacle::BilledEnergy, Some(share)) => self
+                .oversold_band
+                .map_or_else(|| self.unconfirmed_text(share), oversold_text),
             (OverchargeObstacle::DemandLine, _) => self.missing_lines_text(),
             _ => obstacle_text(*obstacle),
         };
@@ -108,6 +114,17 @@ impl Grounds {
         });
         prices.chain(basic).collect()
     }
+}
+
+fn oversold_text(band: BandComparison) -> String {
+    let kwh = |energy: WattHours| shown::decimal(energy.0.into(), 1_000, 0);
+    tr!(
+        "The tenants were billed {0} kWh in the {1}, but the utility supplied only {2} kWh in it. \
+         Ask for the meters' registers, and for the hours to which they are set.",
+        kwh(band.metered),
+        bands::name(band.band),
+        kwh(band.bought)
+    )
 }
 
 fn flows_text(months: String, flows: ComparedFlows) -> String {

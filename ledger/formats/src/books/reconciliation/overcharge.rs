@@ -1,6 +1,6 @@
 //! What each tenant paid above the limit on resale prices (docs/reference/overcharge.md).
 
-use crate::books::narrow;
+use crate::books::{BandComparison, narrow};
 use crate::metering::BANDS;
 use crate::record::BasicCharge;
 use crate::registration::ParticipantId;
@@ -87,7 +87,8 @@ pub enum OverchargeObstacle {
     Cut,
     /// Only in earlier verdicts: the next month had to confirm the bills' energy.
     NextMonth,
-    /// There would be an excess without the energy that the grid connection does not confirm.
+    /// There would be an excess without the energy that the grid connection does not confirm, or a
+    /// dear band has more energy than was supplied in it.
     BilledEnergy,
     /// An unusually long reading period reaches into a month without a utility bill.
     LongPeriod,
@@ -231,6 +232,9 @@ pub struct Overcharge {
     /// The utility's band prices that the weighting used; null if it assumes those of the leases.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub band_prices: Option<[Option<Price>; BANDS]>,
+    /// A dear band in which the tenants were billed much more than was supplied; null if none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub oversold_band: Option<BandComparison>,
     /// The utility's charge for demand or capacity that it used; null if none is recorded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub basic_charge: Option<BasicCharge>,
@@ -344,6 +348,7 @@ impl Overcharge {
             replaced_price,
             has_replaced_line,
             band_prices: None,
+            oversold_band: None,
             basic_charge: None,
             surcharge: None,
             confirmed_bp: None,
@@ -411,6 +416,8 @@ impl Overcharge {
             }
         }
 
+        let oversold = self.oversold_band.filter(|_| limit.is_weighted);
+        self.obstacles.extend(oversold.map(|_| BilledEnergy));
         self.obstacles.sort();
         self.obstacles.dedup();
 

@@ -105,7 +105,11 @@ impl ClosedMonth<'_> {
         );
         overcharge.energy_comparison = judged.balance.as_ref().map(|it| it.comparison());
         overcharge.confirmed_bp = Some(judged.confirmed_bp());
-        overcharge.band_prices = self.band_prices(inputs).map(|it| it.prices);
+        let bands = self
+            .band_prices(inputs)
+            .map(|bands| self.within_supply(bands));
+        overcharge.band_prices = bands.as_ref().map(|bands| bands.prices);
+        overcharge.oversold_band = bands.and_then(|bands| bands.oversold);
         overcharge.basic_charge = inputs.basic;
         let lines = self.all.books.utility_lines(self.month);
         overcharge.surcharge = lines.and_then(|lines| lines.surcharge);

@@ -1,15 +1,18 @@
 //! The lines of a month's utility bill on which the weighting rests.
 
 use super::ClosedMonth;
-use crate::books::{LeaseHours, average_price};
+use crate::books::{BandComparison, LeaseHours, average_price, narrow};
 use crate::metering::BANDS;
 use crate::record::{BasicCharge, DemandLine, UtilityLines};
 use crate::registration::{MeterKind, ParticipantId};
 use std::collections::BTreeMap;
 use wattle_market::point::PointId;
-use wattle_market::units::Price;
+use wattle_market::units::{Price, WattHours};
 
 const MONTH_DAYS: i128 = 30;
+
+/// A band's kWh beyond its supply matter if they add this percentage to the energy's cost.
+const OVERSOLD_PERCENT: i128 = 1;
 
 #[derive(Clone, Copy)]
 pub(super) struct UtilityInputs<'a> {
@@ -31,6 +34,8 @@ pub(super) struct BandPrices<'a> {
     /// The same for a measured kWh, which is less if more was billed in its band than can have been
     /// supplied.
     measured_costs: [Option<i128>; BANDS],
+    /// A dear band in which much more was billed than the utility's month supplied.
+    pub(super) oversold: Option<BandComparison>,
 }
 
 impl<'a> ClosedMonth<'a> {
@@ -87,6 +92,7 @@ impl<'a> ClosedMonth<'a> {
             mean: mean.map(|it| it + remainder).filter(|it| *it > 0)?,
             costs,
             measured_costs: costs,
+            oversold: None,
         })
     }
 
@@ -103,14 +109,19 @@ impl<'a> ClosedMonth<'a> {
         }
 
         let billed = self.timed_energy(&bands);
-        let limits = self.band_limits(&bands, &billed);
+        let supplies = self.band_supplies(&bands, &billed);
 
         let missing = |band: usize| (bands.energies[band] - billed[band]).max(0);
         let Some(elsewhere) = mean_cost(&bands.costs, missing) else {
             return bands;
         };
+        bands.oversold = bands.oversold_band(&billed, &supplies, elsewhere);
+
+        // A reading period has other days than the utility's month at one end.
+        let day = self.reading_period().map_or(1, |it| i128::from(it.day));
+        let days = MONTH_DAYS + (day - 1).min(32 - day);
         for (band, cost) in bands.measured_costs.iter_mut().enumerate() {
-            let excess = billed[band] - limits[band];
+            let excess = billed[band] - supplies[band].saturating_mul(days) / MONTH_DAYS;
             if let Some(cost) = cost.as_mut().filter(|it| excess > 0 && **it > elsewhere) {
                 *cost -= (*cost - elsewhere).saturating_mul(excess) / billed[band].max(1);
             }
@@ -138,8 +149,8 @@ impl<'a> ClosedMonth<'a> {
     }
 
     /// The utility's kWh in each band plus all generation and discharge. A reading period can be
-    /// longer than the utility's month, and has other days at one end.
-    fn band_limits(&self, bands: &BandPrices<'_>, billed: &[i128; BANDS]) -> [i128; BANDS] {
+    /// longer than the utility's month.
+    fn band_supplies(&self, bands: &BandPrices<'_>, billed: &[i128; BANDS]) -> [i128; BANDS] {
         let own = self.sum(|it| {
             let kinds = [
                 MeterKind::Generation,
@@ -157,19 +168,37 @@ impl<'a> ClosedMonth<'a> {
             .max(1);
         let used = billed.iter().copied().fold(0, i128::saturating_add);
 
-        let day = self.reading_period().map_or(1, |it| i128::from(it.day));
-        let other_days = (day - 1).min(32 - day);
         bands.energies.map(|energy| {
-            let limit = energy
+            energy
                 .saturating_add(own)
                 .saturating_mul(used.max(supplied))
-                / supplied;
-            limit.saturating_mul(MONTH_DAYS + other_days) / MONTH_DAYS
+                / supplied
         })
     }
 }
 
 impl BandPrices<'_> {
+    /// The band whose kWh beyond its supply gain the most over their cost `elsewhere`.
+    fn oversold_band(
+        &self,
+        billed: &[i128; BANDS],
+        supplies: &[i128; BANDS],
+        elsewhere: i128,
+    ) -> Option<BandComparison> {
+        let gain = |band: usize| {
+            let markup = self.costs[band].map_or(0, |cost| cost - elsewhere).max(0);
+            (billed[band] - supplies[band]).saturating_mul(markup)
+        };
+        let band = (0..BANDS).max_by_key(|band| gain(*band))?;
+
+        let cost = self.mean.saturating_mul(self.energies.iter().sum());
+        (gain(band) > cost / 100 * OVERSOLD_PERCENT).then(|| BandComparison {
+            band: band as u8,
+            bought: WattHours(narrow(self.energies[band])),
+            metered: WattHours(narrow(billed[band])),
+        })
+    }
+
     /// What a kWh of a bill costs at the utility's prices. `None` if it has no energy, or a price
     /// that no tariff of its points has.
     pub(super) fn of_bill(
