@@ -18,7 +18,7 @@ use wattle_words::{csv, moment, shown};
 
 use crate::labels::{extent_text, line_name};
 use crate::overcharge::PeriodExcess;
-use crate::reconciliation::{self, ReconciliationReport, title};
+use crate::reconciliation::{self, ReconciliationReport, remedy_in, title};
 
 /// One month of a draft.
 #[derive(Debug, Serialize)]
@@ -72,7 +72,13 @@ impl<'a> DraftReport<'a> {
 
     /// Adds the month's reconciliation, which only the office sees.
     #[must_use]
-    pub fn reconciled(self, reconciliation: Option<&'a Reconciliation>) -> Self {
+    pub fn reconciled(mut self, reconciliation: Option<&'a Reconciliation>) -> Self {
+        for (flag, finding) in self.month.flags.iter().zip(&mut self.findings) {
+            let check = reconciliation.zip(check_of(flag));
+            if let Some(command) = check.and_then(|(month, code)| remedy_in(month, code).1) {
+                command.clone_into(&mut finding.mend);
+            }
+        }
         DraftReport {
             reconciliation,
             ..self
@@ -241,17 +247,19 @@ impl<'a> DraftReport<'a> {
                 None => tr!("No reading is missing or doubtful."),
             });
         }
-        for code in failed {
-            document.text(tr!(
-                "warning: {0}: {1}",
-                title(code),
-                reconciliation::remedy(code)
-            ));
+        for (code, month) in failed
+            .into_iter()
+            .zip(self.reconciliation.into_iter().cycle())
+        {
+            let (text, own_command) = remedy_in(month, code);
+            document.text(tr!("warning: {0}: {1}", title(code), text));
+
             let flags = self.month.flags.iter().zip(&self.findings);
-            for (_, finding) in
-                flags.filter(|(flag, _)| has_commands && check_of(flag) == Some(code))
-            {
-                document.push(Block::Command(format!("  {}", finding.mend)));
+            let flags = flags.filter(|(flag, _)| check_of(flag) == Some(code));
+            let mut commands = Vec::from_iter(flags.map(|(_, finding)| finding.mend.as_str()));
+            commands.extend(own_command.filter(|_| commands.is_empty()));
+            for command in commands.into_iter().filter(|_| has_commands) {
+                document.push(Block::Command(format!("  {command}")));
             }
         }
         for (flag, finding) in listed {

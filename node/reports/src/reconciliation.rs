@@ -22,7 +22,7 @@ use crate::overcharge::{self, PeriodExcess};
 use crate::{bands, solar};
 pub use notice::{NoticeDetails, issued_notice, notice};
 pub use picture::{Picture, Share};
-pub use sentences::{bill_remedy, remedy, title};
+pub use sentences::{bill_remedy, remedy, remedy_in, title};
 
 /// A reconciliation with the names of its participants.
 #[derive(Debug, Clone)]

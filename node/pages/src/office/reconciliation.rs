@@ -6,7 +6,9 @@ use wattle_formats::books::{BillCheck, Check, Overcharge, OverchargeObstacle, Re
 use wattle_market::units::Money;
 use wattle_office::Park;
 use wattle_reports::overcharge::{self, PeriodExcess};
-use wattle_reports::reconciliation::{Picture, ReconciliationReport, Share, bill_remedy, remedy};
+use wattle_reports::reconciliation::{
+    Picture, ReconciliationReport, Share, bill_remedy, remedy_in,
+};
 use wattle_words::document::Document;
 
 use super::{collapsible_list, grouped, message, name, with_meter_number};
@@ -42,12 +44,16 @@ pub(super) fn verdict(month: &Reconciliation, park: Park<'_>) -> Markup {
 pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
     let report = ReconciliationReport::among(month, &park.registry.participants);
     let failure = |check: &&Check| {
+        let (remedy, command) = remedy_in(month, check.code);
         html! { li.flag data-check=(check.code.name()) {
             span.text-warn { (ui::icon(Icon::Alert)) }
             div {
                 p { (name(&with_meter_number(report.failure(check), check.meter, park))) }
-                p.soft { @if month.is_draft && check.reason.is_none() { (remedy(check.code)) }
-                    @else { (name(&report.explanation(check))) } }
+                @if month.is_draft && check.reason.is_none() {
+                    p.soft { (remedy) @if let Some(command) = command { " " code { (command) } } }
+                } @else {
+                    p.soft { (name(&report.explanation(check))) }
+                }
             }
         } }
     };

@@ -51,6 +51,31 @@ pub fn remedy(code: CheckCode) -> String {
     }
 }
 
+/// The same for one month, with the command to run if that is not the check's usual one. In a
+/// first period, the opening registers' date can explain a difference from the utility bill.
+pub fn remedy_in(month: &Reconciliation, code: CheckCode) -> (String, Option<&'static str>) {
+    let is_assumed = month.has_assumed_opening && code == CheckCode::UtilityEnergy;
+    match month.reading_period.filter(|_| is_assumed) {
+        None => (remedy(code), None),
+        Some(period) if period.lead > 0 => (
+            tr!(
+                "Compare the recorded utility bill with the paper. If it is right, state when this \
+                 first period's opening registers were read."
+            ),
+            Some("wattle registrar start --opening-date DATE"),
+        ),
+        // The ledger has no use for the date of registers that open a period at the month's start.
+        Some(_) => (
+            tr!(
+                "If this first period's opening registers are from another day, keep the utility \
+                 bill and give that as the approval's reason. Otherwise compare the recorded bill \
+                 with the paper."
+            ),
+            None,
+        ),
+    }
+}
+
 /// What the office should look at if a bill does not follow from its registers and lease.
 pub fn bill_remedy() -> String {
     tr!("Sign whatever is waiting, and compare the meter's time-of-use hours with the tariff's.")

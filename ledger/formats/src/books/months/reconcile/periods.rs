@@ -61,6 +61,10 @@ impl ClosedMonth<'_> {
         self.hand_read_meters().is_some_and(|it| it.is_first_period)
     }
 
+    pub(super) fn has_assumed_opening(&self) -> bool {
+        self.is_first_period() && self.all.books.supplement.opening_date.is_none()
+    }
+
     /// How long before the month the opening registers were read. Unless the office has stated
     /// that, it was the reading day, or the month's start if only that fits the utility bill.
     fn opening_lead(&self, period: ReadingPeriod) -> u64 {
