@@ -122,6 +122,12 @@ impl SheetPeriod {
             .filter(|_| is_first || !has_periodic_meters(park.registry))
     }
 
+    /// When the round before was due, if this one fits the park's reading day.
+    pub(super) fn previous_round(&self, park: Park<'_>) -> Option<DeliveryInterval> {
+        let previous = LocalMonth(self.month.0.checked_sub(1)?);
+        self.other_day.is_none().then(|| closing(previous, park))
+    }
+
     pub(super) fn text(&self, park: Park<'_>) -> String {
         let before = self.read_at.minus(1);
         if before == before.last_of_month(park.offset()) {
@@ -138,11 +144,13 @@ pub(super) fn row_time(row: &SheetRow, park: Park<'_>) -> Option<DeliveryInterva
     time(cell, park).or_else(|| Some(closing(moment::month(cell).ok()?, park).min(park.now)))
 }
 
-/// A month's last day stands for its end, or for now while it lasts.
+/// A month's last day stands for its end, or for now while it lasts. As the park's reading day, the
+/// 28th of February is like that of any other month.
 fn time(text: &str, park: Park<'_>) -> Option<DeliveryInterval> {
     let at = park.interval(text).ok()?;
     let end = at.plus(DeliveryInterval::PER_DAY);
-    let is_last_day = end == at.last_of_month(park.offset()).next();
+    let is_last_day = end == at.last_of_month(park.offset()).next()
+        && at != closing(LocalMonth::of(at, park.offset()), park);
     Some(if is_last_day {
         end.min(park.now).max(at)
     } else {

@@ -183,7 +183,11 @@ pub(super) fn opening(
     let wanted = if since >= period.first {
         since
     } else {
-        period.read_at.minus(month)
+        // The ledger opens a hand-read month with the reading that is nearest to the reading day.
+        let installed = park.installed(meter);
+        let is_hand_read = installed.is_some_and(|own| own.setup(period.last).periodic);
+        let round = period.previous_round(park).filter(|_| is_hand_read);
+        round.unwrap_or(period.read_at.minus(month))
     };
 
     let history =

@@ -60,3 +60,47 @@ fn park_with_the_wrong_day_is_told_a_remedy_that_gives_the_bills_of_its_sheet() 
     let total = draft.bills.values().map(|bill| bill.total).max();
     assert_eq!(total, Some(yuan("560")));
 }
+
+/// A park that reads on some day, after the sheets of its first months. It is in the month `last`.
+fn read_monthly(day: u8, last: u32) -> Office {
+    let mut office = park();
+    for month in 10..last {
+        let name = format!("{}-{:02}", 2026 + month / 13, (month - 1) % 12 + 1);
+        let next = format!("{}-{:02}-03", 2026 + month / 12, month % 12 + 1);
+        office.advance(&format!("{next}T09:00"));
+        office.use_browser();
+        let registers = [month - 10, month - 9].map(|count| count * 1_000);
+        office.upload_sheet(&sheet(&format!("{name}-{day}"), registers), &[]);
+        office.close(&name);
+    }
+    office
+}
+
+#[test]
+fn february_28_is_an_ordinary_reading_day_in_a_park_that_reads_on_the_28th() {
+    let mut office = read_monthly(28, 14);
+    office.advance("2027-03-03");
+    office.upload_sheet(&sheet("2027-02-28", [4_000, 5_000]), &[]);
+
+    let period = office.oldest_draft().1.reading_period.unwrap();
+    assert_eq!(
+        period.tenants,
+        (at("2027-01-28"), at("2027-02-28").minus(1))
+    );
+}
+
+#[test]
+fn meter_that_was_replaced_on_the_day_before_a_round_opens_the_next_month_with_that_round() {
+    let mut office = read_monthly(15, 11);
+    office.advance("2026-11-16");
+    office.enter("form=replacement&meter=1&at=2026-11-14T00:00&ratio=1&last=1970&start=0");
+    office.upload_sheet(&sheet("2026-11-15", [1_000, 30]), &[]);
+    office.advance("2026-12-02");
+    office.close("2026-11");
+
+    // December is a day longer than the time since November's round.
+    office.advance("2026-12-16");
+    let uploaded = office.upload_sheet(&sheet("2026-12-15", [30, 1_030]), &[]);
+    assert_eq!(uploaded.raised, [""; 0]);
+    assert_eq!(office.bills("2026-12"), ["mill 800.00"]);
+}
