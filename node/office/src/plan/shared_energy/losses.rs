@@ -32,6 +32,15 @@ pub(super) fn share(
         return;
     };
 
+    // On the limit of a round, or in February, the utility's bill would fit in some months only.
+    let unmeasured = unmeasured_losses(hand_reading_day(balance.month, park), park.registry);
+    if unmeasured.is_some() {
+        balance.basis = LossBasis::Unaligned;
+        balance.added = WattHours::ZERO;
+        balance.overhang = WattHours::ZERO;
+        balance.last = None;
+    }
+
     let mut meters = draft.bills.iter().flat_map(|it| &it.meters);
     let is_read = meters
         .all(|it| is_read_within(it, DeliveryInterval::PER_DAY) || !is_awaited(it, awaited, park));
@@ -61,9 +70,8 @@ pub(super) fn share(
     sharing.shared.losses = shared;
     sharing.balance = Some(balance);
     sharing.is_measured &= balance.basis == LossBasis::Measured;
-    sharing
-        .remarks
-        .extend(remark(&balance, reconciliation, park));
+    let remark = unmeasured.or_else(|| remark(&balance, reconciliation));
+    sharing.remarks.extend(remark);
 }
 
 /// Whether a meter has only its opening register. The reconciliation also calls a meter unread in
@@ -117,16 +125,9 @@ fn rate_dependent(own: &DraftBill) -> i128 {
     lines.map(|it| i128::from(it.amount.0)).sum()
 }
 
-fn remark(
-    balance: &LossBalance,
-    reconciliation: &Reconciliation,
-    park: Park<'_>,
-) -> Option<String> {
+fn remark(balance: &LossBalance, reconciliation: &Reconciliation) -> Option<String> {
     match (balance.basis, balance.last_rate_bp) {
-        (LossBasis::Unaligned, _) => {
-            unmeasured_losses(hand_reading_day(balance.month, park), park.registry)
-                .or_else(|| Some(unaligned_text(reconciliation)))
-        }
+        (LossBasis::Unaligned, _) => Some(unaligned_text(reconciliation)),
         (LossBasis::Provisional, None) => Some(tr!(
             "The losses are not shared yet, because a meter was not read. The next month in which \
              all meters are read shares them."

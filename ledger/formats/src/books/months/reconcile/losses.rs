@@ -68,7 +68,9 @@ impl ClosedMonth<'_> {
         let [before, after] = grid.overhangs;
         let continued =
             previous.filter(|it| it.last.map(|at| at.next()) == Some(grid.period.first));
-        let is_whole = grid.starts_with_round() && grid.ends_with_round();
+        // A round on the 28th can lie exactly on the limit, where the rounding must not decide.
+        let [starts, ends] = grid.overhangs.map(|end| end.is_within(ROUND_SPREAD + 1));
+        let is_whole = starts && ends;
         let opening = match continued {
             Some(previous) => -i128::from(previous.overhang.0),
             None if is_whole => before.net_use,
@@ -87,7 +89,7 @@ impl ClosedMonth<'_> {
         balance.added = WattHours(narrow(added));
         balance.overhang = WattHours(narrow(overhang));
         balance.last = Some(grid.period.last);
-        if grid.ends_with_round() {
+        if ends {
             balance.basis = LossBasis::Measured;
         }
         balance
