@@ -10,10 +10,11 @@ use wattle_agent::site::{self, ServedMeter};
 use wattle_client::Client;
 use wattle_client::api::{Extent, MeasuredInterval, Registry, SettledLine};
 use wattle_formats::registration::{CarbonFactor, MeterKind, Point, RuleSet, TariffId};
-use wattle_market::interval::Timestamp;
+use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_market::point::PointId;
 use wattle_market::schedule::{PriceRecords, PriceSchedule};
 use wattle_market::settlement::supply::Supply;
+use wattle_office::price_basis;
 use wattle_ordered::Map;
 
 use super::args::PointArgs as AgentPointArgs;
@@ -126,6 +127,9 @@ impl SiteHistory {
         if serves == ServedMeter::Main && known.enrolled {
             warnings.push(wattle_office::plan::pool::landlords_battery_warning(point));
         }
+        let month = LocalMonth::of(now, offset);
+        let basis = price_basis::of_bills(Some(participant), month, park.office(&registry));
+        warnings.extend(basis.sentence(month).filter(|_| basis.is_unstated()));
         let read = measured
             .iter()
             .map(|own| (own.interval, [own.load, own.generation, own.stored]));
