@@ -22,6 +22,7 @@ mod it {
     mod oversight;
     mod own_files;
     mod physical;
+    mod price_basis;
     mod purchases;
     mod questions;
     mod remarks;

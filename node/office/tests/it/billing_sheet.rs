@@ -8,6 +8,8 @@ mod papers;
 mod payers;
 mod reading_day;
 mod roles;
+pub(crate) mod surroundings;
+pub(crate) mod workbook;
 
 use std::sync::{LazyLock, Mutex};
 
@@ -59,7 +61,12 @@ impl Office {
         self.import_sheet(file.as_bytes(), answers, false)
     }
 
-    fn import_sheet(&mut self, file: &[u8], answers: &[&str], is_scripted: bool) -> Uploaded {
+    pub(crate) fn import_sheet(
+        &mut self,
+        file: &[u8],
+        answers: &[&str],
+        is_scripted: bool,
+    ) -> Uploaded {
         let fields = answers
             .iter()
             .zip(0..)

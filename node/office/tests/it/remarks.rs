@@ -123,7 +123,7 @@ fn draft_says_which_prices_nobody_has_stated() {
         let (_, bills) = office.desk().closing_statement("mill");
         let text = bills[0].remarks().join(" ");
         [
-            "These prices are Wattle's defaults",
+            "The prices of 2031-03 are not entered yet",
             "The feed-in price is Wattle's default",
         ]
         .map(|remark| text.contains(remark))

@@ -61,7 +61,7 @@ fn run(seed: u64) {
         let region = &truth.province.name;
         format!("seed {seed}, {region}, {}", story.month(month))
     };
-    println!("{}: {story:?}", place(0));
+    println!("{}: {story:?} {:?}", place(0), truth.habits);
 
     let mut clerk = Clerk::new(&truth, Shape::of(seed));
     for month in 0..MONTHS {
@@ -112,12 +112,26 @@ fn drafted(office: &mut Office) -> BTreeMap<ParticipantId, Money> {
     draft.bills.iter().map(|(id, it)| (*id, it.total)).collect()
 }
 
-/// A correct paper raises nothing, and the signatures give the bills that the review showed.
+/// Whether the office chooses a new rule that shares losses, although nothing measures them.
+fn starts_unmeasured(truth: &Truth, index: usize) -> bool {
+    let rule = |month: usize| {
+        let choices = truth.story.choices[month];
+        (choices.common_area, choices.losses)
+    };
+    let is_new = index.checked_sub(1).map(rule) != Some(rule(index));
+    is_new && truth.story.choices[index].losses && !truth.measures_losses()
+}
+
+/// A correct paper raises nothing else, and the signatures give the bills that the review showed.
 fn enter_utility_bill(clerk: &mut Clerk<'_>, truth: &Truth, index: usize, place: &str) {
     let form = clerk.submit_utility_bill(index);
     let review = form.form.review.as_ref().unwrap();
-    let doubts = review.as_ref().map(|it| &it.doubts);
-    assert_eq!(doubts, Ok(&Vec::new()), "{place}");
+    let doubts = review.as_ref().map(|review| review.doubts.len());
+    assert_eq!(
+        doubts,
+        Ok(usize::from(starts_unmeasured(truth, index))),
+        "{place}: {review:?}"
+    );
 
     let reviewed = accepted(form);
     let mut previewed = drafted(&mut clerk.office);

@@ -3,14 +3,20 @@
 //! In October, the mill uses 6,000 kWh at the peak and 4,000 in the valley, and the shop 1,500 and
 //! 500. The main meter counts 12,240 kWh, so 240 are lost.
 
+pub(crate) mod bands;
 mod choices;
 mod hours;
 
+use wattle_formats::billing::UtilityBill;
 use wattle_formats::books::{CheckCode, OverchargeAnswer, OverchargeObstacle};
 use wattle_formats::edition::EDITIONS;
+use wattle_formats::record::{BasicCharge, UtilityLines};
 use wattle_market::units::WattHours;
+use wattle_office::Records as _;
+use wattle_office::plan::utility_bill::UtilityBillRequest;
 use wattle_office::plan::{DoubtCode, pass_on};
 use wattle_office::review::Reviewed;
+use wattle_reports::overcharge::PeriodExcess;
 
 use super::bills::two_band_prices;
 use super::office::{Office, at, month, price, uniform, yuan};
@@ -103,16 +109,100 @@ fn capacity_is_divided_by_kva_and_the_roof_takes_no_share() {
 }
 
 #[test]
-fn month_that_loses_money_names_the_costs_that_were_not_passed_on() {
+fn month_that_loses_money_says_how_much_without_advice() {
     let mut office = entered(
         "",
         "purchases=15616.50&capacity=300&basic_price=26.3&bill_at=on",
     );
     let reconciled = office.oldest_draft().1;
     let findings = office.at_counter(|park, _| pass_on::findings(&reconciled, park));
-    let expected = "loses 8,041.50 CNY in this month, and the tenants do not pay for the capacity or demand \
-        charge of 7,890.00 CNY, losses of 240.00 kWh";
-    assert!(findings[0].contains(expected), "{findings:?}");
+    assert_eq!(findings, ["The landlord loses 8,041.50 CNY in this month."]);
+}
+
+#[test]
+fn demand_charge_is_refused_while_no_tenant_has_a_kva() {
+    let mut office = super::billing_sheet::park();
+    let sheet = "2026年10月电费表\n租户,表号,上月读数,本月读数\nmill,K1,0,12000\n";
+    office.upload_sheet(sheet, &[]);
+
+    // The form does not offer the choice, but the command has it.
+    let bill = UtilityBill {
+        imported: WattHours(12_240_000),
+        exported: WattHours::ZERO,
+        amount: yuan("9000"),
+        reference: "U1".to_owned(),
+    };
+    let mut lines = UtilityLines::new(month("2026-10"));
+    lines.basic = Some(BasicCharge::demand(40_000, price("40")));
+    let mut request = UtilityBillRequest::new(lines.month, bill);
+    request.lines = Some(lines);
+    request.pass_on.capacity = Some(true);
+
+    let refusal = office.at_counter(|park, records| {
+        pass_on::enter(&request, &records.billing().unwrap(), park, records).err()
+    });
+    assert!(refusal.unwrap().what.contains("kVA, which is missing"));
+}
+
+#[test]
+fn preview_says_that_it_omits_shared_energy_and_states_no_result() {
+    let rows = |choice: &str| {
+        let query = format!("{LINES}&purchases=7726.50&bill_at=on&{choice}");
+        let office = park("");
+        let desk = office.desk();
+        let effect = desk.utility_bill("2026-10", &query).effect().clone();
+        format!("{:?}", effect.rows())
+    };
+    let [plain, sharing] = ["", "losses=on"].map(rows);
+    let said = |text: &str| {
+        ["before shared energy is calculated", "151.50"].map(|words| text.contains(words))
+    };
+    assert_eq!(said(&plain), [false, true], "{plain}");
+    assert_eq!(said(&sharing), [true, false], "{sharing}");
+}
+
+#[test]
+fn month_that_sold_more_peak_energy_than_it_bought_is_not_cleared_on_any_reading_day() {
+    let verdict = |date: &str, peak: u32| {
+        let mut office = super::billing_sheet::park();
+        let [table, _] = two_band_prices([1.10, 0.30], 0.0);
+        office.submit(table.action(at("2026-10-01")).backdate("the table"));
+        let valley = 12_000 - peak;
+        office.upload_sheet(
+            &format!(
+                "2026年10月电费表\n抄表日期：{date}\n租户,表号,上月峰,上月谷,本月峰,本月谷\n\
+                 mill,K1,0,0,{peak},{valley}\n总表,K0,0,0,6120,6120\n"
+            ),
+            &[],
+        );
+        office.enter_utility_bill(
+            "2026-10",
+            "choices=1&hours=valley 20:00-8:00, peak 8:00-20:00&peak_kwh=6120&peak_price=1.10&\
+             valley_kwh=6120&valley_price=0.30&purchases=8568&bill_at=on",
+        );
+
+        let month = office.oldest_draft().1;
+        let doubts = PeriodExcess::of(std::slice::from_ref(&month))
+            .unwrap()
+            .doubts();
+        (month.overcharge.unwrap().answer, doubts.concat())
+    };
+
+    for (date, answer) in [
+        ("2026-11-01", OverchargeAnswer::Excess),
+        ("2026-10-15", OverchargeAnswer::CannotTell),
+    ] {
+        assert_eq!(
+            verdict(date, 6_000),
+            (OverchargeAnswer::NoneFound, String::new())
+        );
+        let (found, doubts) = verdict(date, 8_800);
+        assert_eq!(found, answer, "{date}");
+        assert!(
+            doubts.contains("8,800 kWh") && doubts.contains("6,120 kWh"),
+            "{doubts}"
+        );
+    }
 }
 
 #[test]

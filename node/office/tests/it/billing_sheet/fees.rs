@@ -164,3 +164,56 @@ fn tenant_list_takes_bands_without_hours_and_a_common_area_under_the_roof() {
     assert_eq!(office.bills("2026-10"), ["mill 780.00"]);
     assert_eq!(office.desk().park().registry.points.len(), 3);
 }
+
+/// A month's sheet for the mill's 1,000 kWh, with the heading and the cell of any further column.
+fn with_column(month: u32, heading: &str, cell: &str) -> String {
+    let [previous, current] = [month - 10, month - 9].map(|count| count * 1_000);
+    format!(
+        "2026年{month}月电费表\n租户,表号,上月读数,本月读数{heading}\nmill,K1,{previous},{current}{cell}\n"
+    )
+}
+
+fn in_december(mut office: Office) -> Office {
+    office.close("2026-10");
+    office.advance("2026-12-02");
+    office
+}
+
+#[test]
+fn fee_that_a_sheet_set_ends_with_the_next_sheet() {
+    let october = with_column(10, ",电损费", ",24");
+    let mut office = park();
+    office.upload_sheet(&october, &["column:电损费=fee"]);
+    assert_eq!(office.bills("2026-10"), ["mill 824.00"]);
+
+    let mut again = office.clone();
+    again.upload_sheet(&october, &["column:电损费=ignore"]);
+    assert_eq!(again.bills("2026-10"), ["mill 800.00"]);
+
+    let office = in_december(office);
+    for (heading, cell, answers, bill) in [
+        ("", "", &[][..], "mill 800.00"),
+        (",电损费", ",", &["column:电损费=fee"], "mill 800.00"),
+        (",电损费", ",30", &["column:电损费=ignore"], "mill 800.00"),
+        (",电损费", ",30", &["column:电损费=fee"], "mill 830.00"),
+    ] {
+        let mut office = office.clone();
+        let uploaded = office.upload_sheet(&with_column(11, heading, cell), answers);
+        assert_eq!(uploaded.raised, [""; 0]);
+        assert_eq!(office.bills("2026-11"), [bill], "{heading}{cell}");
+    }
+}
+
+#[test]
+fn fee_of_a_tenant_list_outlasts_the_sheets() {
+    let list = "participant,building,connection,meter,asset,mode,profile,register (kWh),fee\n\
+        mill,1,100kW,load,K1,periodic,flat,0,50\n";
+    let mut office = park();
+    office.import_list(list, "from=2026-10-01");
+    office.upload_sheet(&with_column(10, ",容量(kVA)", ",120"), &[]);
+    assert_eq!(office.bills("2026-10"), ["mill 850.00"]);
+
+    let mut office = in_december(office);
+    office.upload_sheet(&with_column(11, "", ""), &[]);
+    assert_eq!(office.bills("2026-11"), ["mill 850.00"]);
+}

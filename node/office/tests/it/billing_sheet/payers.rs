@@ -1,9 +1,8 @@
 //! Rows that do not make clear who pays for them. Every kWh costs 1 CNY.
 
-use std::io::{Cursor, Write as _};
-
 use super::super::bills::{Random, seeds};
 use super::super::office::Office;
+use super::workbook::workbook;
 use super::{Uploaded, park, table};
 
 const HEADER: &str = "2026年10月电费表\n房号,租户,表号,上月读数,本月读数,单价,金额";
@@ -190,55 +189,10 @@ fn building_is_not_taken_for_the_tenant_of_its_rooms() {
     assert_eq!(bills(&office), ["1栋 900.00", "1栋 102 300.00"]);
 }
 
-/// A workbook of these rows. A row that starts with `!` is hidden, and `merged` is a range.
-fn workbook(text: &str, merged: &str) -> Vec<u8> {
-    let cell = |cell: &str| match cell.parse::<f64>() {
-        Ok(_) => format!("<c><v>{cell}</v></c>"),
-        Err(_) => format!("<c t=\"inlineStr\"><is><t>{cell}</t></is></c>"),
-    };
-    let rows = text.lines().zip(1..).map(|(line, number)| {
-        let cells = String::from_iter(line.trim_start_matches('!').split(',').map(cell));
-        format!(
-            "<row r=\"{number}\" hidden=\"{}\">{cells}</row>",
-            line.starts_with('!')
-        )
-    });
-    let sheet = format!(
-        "<worksheet><sheetData>{}</sheetData><mergeCells><mergeCell ref=\"{merged}\"/></mergeCells>\
-         </worksheet>",
-        String::from_iter(rows)
-    );
-    let relation = |kind: &str, target: &str| {
-        let kind =
-            format!("http://schemas.openxmlformats.org/officeDocument/2006/relationships/{kind}");
-        format!(
-            "<Relationships><Relationship Id=\"r7\" Type=\"{kind}\" Target=\"{target}\"/></Relationships>"
-        )
-    };
-    let book = "<workbook><sheets><sheet name=\"10\" r:id=\"r7\"/></sheets></workbook>";
-
-    let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
-    for (name, text) in [
-        ("_rels/.rels", relation("officeDocument", "xl/workbook.xml")),
-        ("xl/workbook.xml", book.to_owned()),
-        (
-            "xl/_rels/workbook.xml.rels",
-            relation("worksheet", "worksheets/b.xml"),
-        ),
-        ("xl/worksheets/b.xml", sheet),
-    ] {
-        archive
-            .start_file(name, zip::write::SimpleFileOptions::default())
-            .unwrap();
-        archive.write_all(text.as_bytes()).unwrap();
-    }
-    archive.finish().unwrap().into_inner()
-}
-
 #[test]
 fn merged_name_needs_no_answer_and_a_hidden_row_does() {
     let rows = "A102,,K2,0,300,1,300\n!B1,旧租户,K3,0,700,1,700\n合计,,,,,,1300";
-    let file = workbook(&sheet(rows), "B3:B4");
+    let file = workbook(&[sheet(rows)], Some("B3:B4"));
     let asked = park().import_sheet(&file, &[], false).raised;
     assert!(
         asked.len() == 1 && asked[0].contains("旧租户 is hidden"),

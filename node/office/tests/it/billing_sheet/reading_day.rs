@@ -15,7 +15,7 @@ fn reading_day(office: &Office) -> u8 {
     rule.map_or(1, |it| it.day)
 }
 
-fn set_reading_day(office: &mut Office, day: u8) {
+pub(super) fn set_reading_day(office: &mut Office, day: u8) {
     let mut change = RuleChange::default();
     change.day = Some(day);
     let rules = office.at_counter(|park, records| change.rules(&records.billing().unwrap(), park));

@@ -171,6 +171,11 @@ impl Truth {
         })
     }
 
+    /// Whether the main meter or the utility's gives the import between two rounds.
+    pub(super) fn measures_losses(&self) -> bool {
+        self.habits.has_main_meter || self.story.reading_day == 1
+    }
+
     /// The rate at which the tenants' energy bears the lights and the losses.
     fn sharing_rate(&self, month: usize) -> f64 {
         let choices = self.story.choices[month];
@@ -183,7 +188,8 @@ impl Truth {
         let supplied = sum(self.kwh(MAIN, round.clone())) + sum(self.kwh(EXPORT, round.clone()));
         let losses = supplied + self.confirmed_added_losses(month, round) - bought;
 
-        let shared = common * f64::from(choices.common_area) + losses * f64::from(choices.losses);
+        let shares_losses = choices.losses && self.measures_losses();
+        let shared = common * f64::from(choices.common_area) + losses * f64::from(shares_losses);
         let basis = bought - common * f64::from(choices.common_area);
         (shared / basis * 1e4).floor() / 1e4
     }
@@ -235,7 +241,9 @@ impl Truth {
             let energy = energy * (1.0 + self.sharing_rate(month));
             let sold = sum(self.kwh(EXPORT, self.period(stay, month)));
             let revenue = sold * FEED_IN * f64::from(stay.meter == IMPORT);
-            energy + self.mean_kva(stay, month) * per_kva + sum(kwh) * per_kwh - revenue
+            let fee = self.habits.fee(month).filter(|_| stay.meter == MILL);
+            let charges = self.mean_kva(stay, month) * per_kva + sum(kwh) * per_kwh;
+            energy + charges + fee.unwrap_or(0.0) - revenue
         };
         let tenants = stays.iter().filter(|it| it.meter != LIGHTS);
         tenants.map(|it| (it.name, bill(it))).collect()

@@ -1,9 +1,12 @@
 //! Enters a park as its office does: a sheet's bytes, and the utility bill's proposed form.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use wattle_defaults::hours::{BandPrices, Hours, SeasonHours};
 use wattle_defaults::park::TARIFF;
+use wattle_files::ReadOptions;
+use wattle_files::sheet::chosen_layout_key;
 use wattle_formats::event::Action;
 use wattle_market::settlement::ParkTerms;
 use wattle_office::Fields;
@@ -11,6 +14,7 @@ use wattle_office::entry::{CheckedForm, InputKind};
 use wattle_office::plan::Plan;
 use wattle_office::plan::prices::{Prices, name_bands};
 
+use super::super::billing_sheet::workbook::workbook;
 use super::super::office::{Office, at, price};
 use super::arithmetic::{FEED_IN, SUCCESSOR, Stay};
 use super::shapes::Shape;
@@ -23,10 +27,15 @@ const BANDS: Bands<&str> = ["sharp", "peak", "flat", "valley", "deep-valley"];
 const CHINESE_BANDS: Bands<&str> = ["尖", "峰", "平", "谷", "深谷"];
 /// How much too low the misread register is, in hundredths of a kWh.
 const MISREADING: i64 = 70;
+const FEE_COLUMN: &str = "电损费";
 
 pub(super) struct Clerk<'a> {
     truth: &'a Truth,
     shape: Shape,
+    /// The sheets of the months so far.
+    tabs: Vec<String>,
+    /// The layouts for which the page remembers the fee's column.
+    fee_layouts: BTreeSet<String>,
     pub(super) office: Office,
 }
 
@@ -45,6 +54,8 @@ impl<'a> Clerk<'a> {
         let mut clerk = Clerk {
             truth,
             shape,
+            tabs: Vec::new(),
+            fee_layouts: BTreeSet::new(),
             office: Office::moved_in(truth.province, first),
         };
 
@@ -167,7 +178,7 @@ impl<'a> Clerk<'a> {
         }
         sheet.push('\n');
 
-        let mut others = vec![MAIN];
+        let mut others = Vec::from_iter(truth.habits.has_main_meter.then_some(MAIN));
         others.extend([EXPORT, SOLAR].iter().filter(|_| truth.story.has_roof));
         let others = others.into_iter().map(|meter| Stay {
             name: truth.meters[meter].name,
@@ -183,6 +194,54 @@ impl<'a> Clerk<'a> {
             writeln!(sheet, "园区总表反向,K10,,200,,,{day},5,,,,,,5,,,,,").unwrap();
         }
         sheet
+    }
+
+    /// Adds the fee's column, and what stands around the table.
+    fn complete(&self, sheet: &str, month: usize) -> String {
+        let habits = &self.truth.habits;
+        let fee = habits.fee(month);
+        let has_column = fee.is_some() || habits.fee_months > 0 && habits.keeps_fee_column;
+
+        let mut lines = Vec::from_iter(sheet.lines().map(str::to_owned));
+        if has_column {
+            write!(lines[1], ",{FEE_COLUMN}").unwrap();
+        }
+        let is_mill = |line: &&mut String| line.split(',').nth(1) == Some(&number(MILL));
+        if let Some((line, fee)) = lines.iter_mut().find(is_mill).zip(fee) {
+            write!(line, ",{fee}").unwrap();
+        }
+
+        if habits.has_footer {
+            let bill = self.truth.utility_bill(month);
+            lines.insert(1, "单位：度、元".to_owned());
+            lines.push("合计".to_owned());
+            lines.push(format!("供电局总电量,{}", bill.imported));
+            lines.push(format!("供电局电费,,,,,,,{}", bill.total));
+        }
+        lines.join("\n") + "\n"
+    }
+
+    /// A month's file, with the answers that it needs. The clerk names the fee's column only once,
+    /// so the page must recognize the layout whichever tab has it.
+    fn file(&mut self, sheet: String, month: usize) -> (Vec<u8>, Vec<String>) {
+        let habits = &self.truth.habits;
+        self.tabs.push(sheet.clone());
+        let (file, tab) = if habits.has_tabs {
+            let tab = (month > 0).then(|| format!("sheet=tab {month}"));
+            (workbook(&self.tabs, None), tab)
+        } else {
+            (sheet.into_bytes(), None)
+        };
+
+        let mut options = ReadOptions::default();
+        tab.iter().for_each(|word| options.add(word).unwrap());
+        let layout = chosen_layout_key(&file, &options).unwrap();
+        if month == 0 && habits.fee_months > 0 {
+            self.fee_layouts.insert(layout.clone());
+        }
+        let is_known = self.fee_layouts.contains(&layout);
+        let role = is_known.then(|| format!("column:{FEE_COLUMN}=fee"));
+        (file, tab.into_iter().chain(role).collect())
     }
 
     /// A sheet cannot register a tenant's own plant.
@@ -227,13 +286,26 @@ impl<'a> Clerk<'a> {
         let mut sheet = self.sheet(month);
         let shape = self.shape;
         let answer = shape.apply(&mut sheet, month, self.truth, &self.office);
+        let (file, options) = self.file(self.complete(&sheet, month), month);
+        answers.extend(options.iter().map(String::as_str));
         if let Some(answer) = &answer {
-            let asked = self.office.clone().upload_sheet(&sheet, &answers).raised;
+            let asked = self
+                .office
+                .clone()
+                .import_sheet(&file, &answers, false)
+                .raised;
             let is_asked = |text: &String| text.ends_with("Who is billed for this row?");
             assert!(asked.iter().any(is_asked), "{shape:?}: {asked:?}");
             answers.push(answer);
         }
-        self.office.upload_sheet(&sheet, &answers).raised
+
+        let uploaded = self.office.import_sheet(&file, &answers, false);
+        if month == 0 {
+            let asks_for_main = |note: &String| note.contains("Add the main meter's row");
+            let is_asked = uploaded.notes.iter().any(asks_for_main);
+            assert_eq!(is_asked, !self.truth.measures_losses(), "{uploaded:?}");
+        }
+        uploaded.raised
     }
 
     fn meter_id(&self, meter: usize) -> u32 {

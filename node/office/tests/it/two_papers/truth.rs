@@ -78,6 +78,21 @@ pub(super) struct Terms {
     pub(super) power_factor: f64,
 }
 
+/// How the office keeps its billing sheet.
+#[derive(Debug)]
+pub(super) struct Habits {
+    /// Whether it is a workbook that gains a tab each month.
+    pub(super) has_tabs: bool,
+    /// The number of first months in which it charges the mill a fee.
+    pub(super) fee_months: usize,
+    /// Whether the fee's column then stays, with empty cells.
+    pub(super) keeps_fee_column: bool,
+    /// Whether it has the main meter's import. Its export is there whenever the park has a roof.
+    pub(super) has_main_meter: bool,
+    /// Whether it has a note of units above the table, and the utility's figures below its total.
+    pub(super) has_footer: bool,
+}
+
 /// What happens in a park.
 #[derive(Debug)]
 pub(super) struct Story {
@@ -106,6 +121,7 @@ pub(super) struct Story {
 pub(super) struct Truth {
     pub(super) province: &'static Province,
     pub(super) story: Story,
+    pub(super) habits: Habits,
     pub(super) meters: Vec<Meter>,
     /// The band of each quarter-hour in each calendar month, on each kind of day.
     hours: Vec<[Vec<u8>; 4]>,
@@ -130,15 +146,20 @@ impl Truth {
         let province = &province::all()[region as usize];
         let random = &mut Random(seed);
 
+        let hours = hours(province, random);
+        let activity = Vec::from_iter((0..200).map(|_| random.between(9, 11) as i64));
+        let story = Story::draw(first, province, random);
+
         let mut truth = Truth {
             province,
-            hours: hours(province, random),
+            hours,
             calendars: province
                 .table()
                 .map(|table| table.calendars())
                 .unwrap_or_default(),
-            activity: Vec::from_iter((0..200).map(|_| random.between(9, 11) as i64)),
-            story: Story::draw(first, province, random),
+            activity,
+            habits: Habits::draw(&story, &mut Random(!seed)),
+            story,
             meters: Vec::new(),
         };
         truth.meters = truth.draw_meters(random);
@@ -321,6 +342,27 @@ impl Story {
     /// Such as `2026-12`.
     pub(super) fn month(&self, month: usize) -> String {
         self.date(self.start(month)).strftime("%Y-%m").to_string()
+    }
+}
+
+impl Habits {
+    fn draw(story: &Story, random: &mut Random) -> Habits {
+        let fee_months = random.between(0, MONTHS as u64 - 1) as usize;
+        let mut one_in = |count: u64| random.between(1, count) == 1.0;
+
+        Habits {
+            has_tabs: one_in(2),
+            fee_months,
+            keeps_fee_column: one_in(2),
+            // On the 28th, the utility's bill would be prorated, which no clerk calculates.
+            has_main_meter: !one_in(3) || story.reading_day == 28,
+            has_footer: one_in(2),
+        }
+    }
+
+    /// The mill's fee in a month, in CNY.
+    pub(super) fn fee(&self, month: usize) -> Option<f64> {
+        (month < self.fee_months).then_some(36.5 + month as f64)
     }
 }
 
