@@ -185,6 +185,14 @@ pub(crate) fn starting_at(
     first: &str,
     now: &str,
 ) -> (FoundingFixture, impl Fn(&str) + use<>, String) {
+    starting_with(&format!("--first-interval {first}"), now)
+}
+
+/// The same with any options of `park init`.
+pub(crate) fn starting_with(
+    options: &str,
+    now: &str,
+) -> (FoundingFixture, impl Fn(&str) + use<>, String) {
     let park = FoundingFixture {
         folder: tempfile::tempdir().unwrap(),
         wattle: wattle(),
@@ -192,7 +200,7 @@ pub(crate) fn starting_at(
     };
     let line = "node init --id 1 --building 1 --api-listen 127.0.0.1:0 --p2p-listen 127.0.0.1:0";
     park.done("node", line);
-    let line = format!("park init --node node/node.json --no-passphrase --first-interval {first}");
+    let line = format!("park init --node node/node.json --no-passphrase {options}");
     let (_, notes) = park.done("desk", &line);
     park.copy(&["genesis", "network.key"]);
     let clock = ClockSettings::stepped(&park.path("clock"), local(now), 2).unwrap();

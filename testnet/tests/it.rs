@@ -33,6 +33,7 @@ mod nightly;
 mod one_key_twice;
 mod operator;
 mod packaging;
+mod price_basis;
 mod receipts;
 mod reconcile;
 mod record;
