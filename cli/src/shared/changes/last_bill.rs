@@ -41,7 +41,7 @@ fn ask_and_sign(settings: &Settings) -> Result<(), Failure> {
     let office = park.office(&registry);
     let basis = price_basis::of_tariff(TARIFF, office.now, &registry, park.offset());
     // Like the demo, a park that setup did not make may have chosen its built-in table.
-    if !has_real_bills(settings)?.unwrap_or(basis.is_unstated()) {
+    if !last_bill::is_needed(office) || !has_real_bills(settings)?.unwrap_or(basis.is_unstated()) {
         return Ok(());
     }
 

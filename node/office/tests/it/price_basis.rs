@@ -39,7 +39,8 @@ fn basis(office: &Office, name: &str) -> PriceBasis {
 
 fn is_asked(office: &Office) -> bool {
     office.at_counter(|park, records| {
-        last_bill::first_month(&records.billing().unwrap(), park).is_some()
+        let first = last_bill::first_month(&records.billing().unwrap(), park);
+        last_bill::is_needed(park) && first == Some(month("2026-10"))
     })
 }
 

@@ -5,7 +5,7 @@ use wattle_client::api::BillingStatus;
 use wattle_defaults::park::TARIFF;
 use wattle_formats::record::UtilityLines;
 use wattle_market::calendar::DayKind;
-use wattle_market::interval::{IntervalRange, LocalMonth};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
 use wattle_market::units::Price;
 
 use super::{backdated, billed_period, can_bill_at_prices, prices};
@@ -15,26 +15,35 @@ use crate::plan::tenants::{dated, move_in_reason, move_in_start};
 use crate::plan::{DoubtCode, Plan, shared_energy, utility_lines};
 use crate::{Park, price_basis};
 
-/// The first month that would get those prices. `None` if the park has prices of its own, or if all
-/// its tenants have.
-pub fn first_month(status: &BillingStatus, park: Park<'_>) -> Option<LocalMonth> {
+/// Whether the park has no prices of its own, although a tenant pays its tariff or will.
+pub fn is_needed(park: Park<'_>) -> bool {
     let registry = park.registry;
-    let at = park.now.max(registry.billing.as_ref()?.from);
-    let current = LocalMonth::of(at, park.offset());
-    let version = tariff_at(TARIFF, at, registry)?;
-    let lacks_prices = price_basis::is_placeholder(version, current, registry)
+    let at = current_interval(park);
+    let month = LocalMonth::of(at, park.offset());
+    let version = tariff_at(TARIFF, at, registry);
+    let lacks_prices = version.is_some_and(|own| price_basis::is_placeholder(own, month, registry))
         || price_basis::of_tariff(TARIFF, at, registry, park.offset()).is_unstated();
 
-    let paid =
-        price_basis::tariffs_paid(None, IntervalRange::of_month(current, park.offset()), park);
-    let is_needed = paid.is_empty() || paid.iter().any(|(id, _)| *id == TARIFF);
+    let paid = price_basis::tariffs_paid(None, IntervalRange::of_month(month, park.offset()), park);
+    lacks_prices && (paid.is_empty() || paid.iter().any(|(id, _)| *id == TARIFF))
+}
+
+/// The first month that would get those prices. `None` if it cannot be billed at the utility's.
+pub fn first_month(status: &BillingStatus, park: Park<'_>) -> Option<LocalMonth> {
+    let version = tariff_at(TARIFF, current_interval(park), park.registry)?;
 
     // A month that has the lines of its own bill keeps the choices that came with them.
-    let entered = registry.utility_lines().last();
+    let entered = park.registry.utility_lines().last();
     let first = shared_energy::first_unlocked(status, park)
         .max(LocalMonth::of(version.from, park.offset()))
         .max(LocalMonth(entered.map_or(0, |lines| lines.month.0 + 1)));
-    (lacks_prices && is_needed && can_bill_at_prices(first, park)).then_some(first)
+    (park.registry.billing.is_some() && can_bill_at_prices(first, park)).then_some(first)
+}
+
+/// Now, or the start of billing if that is later.
+fn current_interval(park: Park<'_>) -> DeliveryInterval {
+    let billing = park.registry.billing.as_ref();
+    billing.map_or(park.now, |rules| rules.from.max(park.now))
 }
 
 /// The bands that have hours in the month of some lines, from the highest.
