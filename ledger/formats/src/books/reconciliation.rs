@@ -102,7 +102,7 @@ pub struct Reconciliation {
     /// Each draft bill against its registers and lease. A closed month has none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub bills: Vec<BillCheck>,
-    /// What does not fit the hours of the utility's bands, if that matters. A closed month has none.
+    /// What does not fit the hours of the utility's bands, if it matters. A closed month has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub misplaced_energy: Option<bands::MisplacedEnergy>,
     /// The latest demand, in watts, of each point that has one only from an earlier month. A closed

@@ -1,5 +1,5 @@
-//! Reads one season's hours, such as `7-9: valley 0:00-8:00, peak 10:00-12:00 14:00-19:00`. They can
-//! end with what differs on public holidays, as in `holidays: deep-valley 11:00-15:00`.
+//! Reads one season's hours, such as `7-9: valley 0:00-8:00, peak 10:00-12:00 14:00-19:00`. They
+//! can end with what differs on public holidays, as in `holidays: deep-valley 11:00-15:00`.
 
 use std::str::FromStr;
 

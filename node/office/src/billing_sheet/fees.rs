@@ -9,8 +9,8 @@ use wattle_reports::changes::is_sheet_reason;
 
 use crate::{Park, Records};
 
-/// Whether a sheet gave a point the fee that it has in an interval. A tenant list's fee is a term of
-/// the lease, and stays.
+/// Whether a sheet gave a point the fee that it has in an interval. A tenant list's fee is a term
+/// of the lease, and stays.
 pub(super) fn has_sheet_fee(
     point: &Point,
     at: DeliveryInterval,

@@ -87,8 +87,8 @@ pub enum OverchargeObstacle {
     Cut,
     /// Only in earlier verdicts: the next month had to confirm the bills' energy.
     NextMonth,
-    /// There would be an excess without the energy that the grid connection does not confirm, or a
-    /// dear band has more energy than was supplied in it.
+    /// There would be an excess without the energy that the grid connection does not confirm, or
+    /// an expensive band has more energy than was supplied in it.
     BilledEnergy,
     /// An unusually long reading period reaches into a month without a utility bill.
     LongPeriod,
@@ -232,7 +232,7 @@ pub struct Overcharge {
     /// The utility's band prices that the weighting used; null if it assumes those of the leases.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub band_prices: Option<[Option<Price>; BANDS]>,
-    /// A dear band in which the tenants were billed much more than was supplied; null if none.
+    /// An expensive band in which tenants were billed much more than was supplied; null if none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oversold_band: Option<BandComparison>,
     /// The utility's charge for demand or capacity that it used; null if none is recorded.

@@ -13,8 +13,8 @@ pub fn findings(month: &Reconciliation, park: Park<'_>) -> Vec<String> {
     all.into_iter().flatten().collect()
 }
 
-/// A loss below 0.1% of the utility's bill is rounding. Its cause is not named, because the tenants'
-/// own prices or fees may already include any of the costs.
+/// A loss below 0.1% of the utility's bill is rounding. Its cause is not named, because the
+/// tenants' own prices or fees may already include any of the costs.
 fn loss(month: &Reconciliation) -> Option<String> {
     let bill = month.utility_bill.as_ref()?;
     let is_loss = |kept: &Money| kept.0 < -(bill.amount.0 / 1_000).abs();

@@ -34,7 +34,7 @@ pub(super) struct BandPrices<'a> {
     /// The same for a measured kWh, which is less if more was billed in its band than can have been
     /// supplied.
     measured_costs: [Option<i128>; BANDS],
-    /// A dear band in which much more was billed than the utility's month supplied.
+    /// An expensive band in which much more was billed than the utility's month supplied.
     pub(super) oversold: Option<BandComparison>,
 }
 
