@@ -79,6 +79,7 @@ export class Setup {
     await this.answer(/New passphrase/, "a long sentence");
     await this.answer(/Confirm passphrase/, "a long sentence");
     await this.answer(/recovery key/, stick);
+    await this.answer(/last bill now/, "n");
     return (await this.shown(/http\S+(?=\s)/))[0];
   }
 

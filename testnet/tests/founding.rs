@@ -224,7 +224,8 @@ fn a_park_set_up_by_the_manual_issues_an_invoice() {
     assert_eq!(run("registrar start --demand 41").status.code(), Some(2));
     let (findings, _) = done("doctor");
     let findings = wording::unwrapped_rows(&findings);
-    wording::check_with(wording::lines_with(&findings, STALE)[0], STALE);
+    let months = "2027-02 2026-10";
+    wording::check_with(wording::lines_with(&findings, months)[0], months);
     wording::check(&passed_checks(&done("doctor --json").0).join("\n\n"));
     wording::check_with(&done("registrar participant mill").1, "1 mill");
     done("registrar point --participant mill --building 1 --generation 0W --connection 1MW");
