@@ -10,6 +10,7 @@ import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { papers, ROOF_KW } from "./hubei.mjs";
 import { home, Setup, url } from "./terminal.mjs";
+import { workbook } from "./workbook.mjs";
 
 const { check, open } = await import("./browser.mjs");
 const { accept, api, submit } = await import("./reference.mjs");
@@ -200,17 +201,18 @@ test("a later month with a new tenant and a missing row takes five pages", async
   assert.ok(effort.pages <= 5, JSON.stringify(effort));
 });
 
+const WITH_CHARGES = [
+  "2027年1月电费表",
+  "租户,表号,上月读数,本月读数,一口价,基本电费,应收合计",
+  "甲印刷厂,Z1,0,1000,0.9,150,1050",
+  ",Z2,0,500,0.9,30,480",
+  "乙洗衣房,Z3,0,700,0.9,65,695",
+  ...["丙", "丁", "戊"].map((name) => `${name}商行,${name},0,300,0.9,80,350`),
+];
+
 test("a row without a name is asked about, and one click bills the sheet's own charge", async () => {
-  const lines = [
-    "2027年1月电费表",
-    "租户,表号,上月读数,本月读数,一口价,基本电费,应收合计",
-    "甲印刷厂,Z1,0,1000,0.9,150,1050",
-    ",Z2,0,500,0.9,30,480",
-    "乙洗衣房,Z3,0,700,0.9,65,695",
-    ...["丙", "丁", "戊"].map((name) => `${name}商行,${name},0,300,0.9,80,350`),
-  ];
   await page.goto(`${url}/office/sheet`);
-  await upload(lines);
+  await upload(WITH_CHARGES);
   assert.match(await page.textContent("tr[data-status=open] + .remarks"), /由谁付费/);
   await check(page, "sheet-payer");
   await previewAfter(() => page.selectOption("select.open", "row:Z2=separate"));
@@ -228,4 +230,13 @@ test("a row without a name is asked about, and one click bills the sheet's own c
   await follow("[data-import] button");
   await comparison();
   await assertBills({ 甲印刷厂: 1050, Z2: 480, 乙洗衣房: 695 });
+});
+
+test("the fee's column is remembered when the sheet becomes a workbook's second tab", async () => {
+  const buffer = workbook({ "12月": december.sheet, "1月": WITH_CHARGES });
+  const file = { name: "抄表.xlsx", mimeType: "application/octet-stream", buffer };
+  await page.goto(`${url}/office/sheet`);
+  await previewAfter(() => page.setInputFiles("[type=file]", file));
+  await previewAfter(() => page.check('[value="sheet=1月"]'));
+  assert.equal(await page.inputValue('[name="as:column005"]'), "column:#6=fee");
 });
