@@ -175,7 +175,9 @@ impl Setup<'_> {
         drop(lock);
 
         self.offer_recovery_key(key_file)?;
-        if is_attended && !is_restored {
+        // Whoever has just typed the province is present, also if the node is left running.
+        let is_present = is_attended || is_new && args.province.is_none() && !output.is_json();
+        if is_present && !is_restored {
             last_bill::offer(&self.settings());
             self.return_files()?;
         }
