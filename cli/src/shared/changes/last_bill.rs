@@ -56,19 +56,23 @@ fn ask_and_sign(settings: &Settings) -> Result<(), Failure> {
 
     let sentence = basis.sentence(LocalMonth::of(office.now, park.offset()));
     sentence.inspect(|text| inform!("{text}"));
-    let Some(lines) = ask(month, office, settings) else {
-        inform!(
-            "{}",
-            tr!("Enter the prices before tenants trade. You will be asked again.")
-        );
-        return Ok(());
-    };
-
     let gate = Gate::with_key(&park, &registry, Consent::default(), key)
         .with_question(tr!("Sign these prices?"));
-    let plan = last_bill::plan(&lines, &status, office);
     let done = tr!("The prices are recorded.");
-    gate.run_saying(plan, &done, &mut Output::new(false, io::stderr()))
+    while let Some(lines) = ask(month, office, settings) {
+        let plan = last_bill::plan(&lines, &status, office);
+        match gate.run_saying(plan, &done, &mut Output::new(false, io::stderr())) {
+            // The user has declined, probably because the review showed a typing error.
+            Err(failure) if failure.is_usage() => {}
+            signed => return signed,
+        }
+    }
+
+    inform!(
+        "{}",
+        tr!("Enter the prices before tenants trade. Setup asks again, as does adopting a meter.")
+    );
+    Ok(())
 }
 
 /// Whether the park that setup made in this directory is no practice park. `None` without one.
