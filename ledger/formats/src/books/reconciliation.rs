@@ -91,7 +91,7 @@ pub struct Reconciliation {
     /// Whether a hand-read meter that was in use has no closing reading.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_unread_meter: bool,
-    /// Whether it is the first reading period, and nobody has stated when that began.
+    /// Whether it is the draft of the first reading period, and nobody has stated when that began.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_assumed_opening: bool,
     /// What its hand readings cover, under a reading rule.

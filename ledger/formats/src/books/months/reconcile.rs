@@ -312,7 +312,7 @@ impl<'a> Reconciler<'a> {
                 .flat_map(|it| &it.1.meters)
                 .any(|it| it.is_read),
             has_unread_meter: own.has_unread_meter(),
-            has_assumed_opening: own.has_assumed_opening(),
+            has_assumed_opening: is_draft && own.has_assumed_opening(),
             checks,
             solar,
             reading_period: own.reading_period(),

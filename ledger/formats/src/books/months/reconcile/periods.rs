@@ -62,7 +62,8 @@ impl ClosedMonth<'_> {
     }
 
     pub(super) fn has_assumed_opening(&self) -> bool {
-        self.is_first_period() && self.all.books.supplement.opening_date.is_none()
+        let is_stated = self.all.books.supplement.opening_date.is_some();
+        self.reading_period().is_some() && self.is_first_period() && !is_stated
     }
 
     /// How long before the month the opening registers were read. Unless the office has stated
