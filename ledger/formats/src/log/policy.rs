@@ -16,6 +16,7 @@ use wattle_ordered::{Map, Set};
 
 use super::note::{NameError, SignatureType, VerifierKey, VerifierKeyError, check_name};
 use super::text::parse_decimal;
+use crate::hash::Hash;
 use crate::keys::PublicKey;
 
 /// The most bytes that a policy may have.
@@ -79,13 +80,16 @@ impl Threshold {
     }
 }
 
-/// A whole policy. Its text has no comments, and one order: logs, witnesses, groups, quorum.
+/// A whole policy. Its text has one order: logs, witnesses, groups, quorum. Of the comments, it
+/// keeps only the [pin](Policy::pin) and the [restores](Policy::restores). `evaluate` ignores both.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Policy {
     logs: Vec<PolicyLog>,
     witnesses: Vec<PolicyWitness>,
     groups: Vec<PolicyGroup>,
     quorum: Option<String>,
+    pin: Option<(u64, Hash)>,
+    restores: Vec<Hash>,
 }
 
 /// Why a text is not a policy. Lines are counted from one.
@@ -261,6 +265,26 @@ impl Policy {
         self.quorum.as_deref()
     }
 
+    /// The size and root that were verified when the policy was derived: `# verified SIZE ROOT`.
+    pub fn pin(&self) -> Option<(u64, Hash)> {
+        self.pin
+    }
+
+    /// The IDs of the restores that were accepted until then, in order: `# restore ID`.
+    pub fn restores(&self) -> &[Hash] {
+        &self.restores
+    }
+
+    /// The same policy with another pin and other accepted restores.
+    #[must_use]
+    pub fn pinned(self, size: u64, root: Hash, restores: Vec<Hash>) -> Policy {
+        Policy {
+            pin: Some((size, root)),
+            restores,
+            ..self
+        }
+    }
+
     /// Whether these cosigners, by their names in the policy, are a quorum.
     pub fn is_quorum(&self, cosigned: impl Fn(&str) -> bool) -> bool {
         let Some(quorum) = &self.quorum else {
@@ -320,7 +344,15 @@ impl fmt::Display for Policy {
                 }
             }
         }
-        writeln!(f, "quorum {}", self.quorum.as_deref().unwrap_or(NONE))
+        writeln!(f, "quorum {}", self.quorum.as_deref().unwrap_or(NONE))?;
+
+        for id in &self.restores {
+            writeln!(f, "# restore {id}")?;
+        }
+        match self.pin {
+            Some((size, root)) => writeln!(f, "# verified {size} {root}"),
+            None => Ok(()),
+        }
     }
 }
 
@@ -345,6 +377,8 @@ impl Default for PolicyBuilder {
                 witnesses: Vec::new(),
                 groups: Vec::new(),
                 quorum: None,
+                pin: None,
+                restores: Vec::new(),
             },
             names: Set::new(),
             members: Set::new(),
@@ -369,7 +403,10 @@ impl PolicyBuilder {
             .collect::<Vec<_>>();
         match words[..] {
             [] => Ok(()),
-            [first, ..] if first.starts_with('#') => Ok(()),
+            [first, ..] if first.starts_with('#') => {
+                self.comment(&words);
+                Ok(())
+            }
             ["log", key] => self.log(key.parse()?, None),
             ["log", key, url] => self.log(key.parse()?, Some(url)),
             ["log", ..] => Err(PolicyRule::Form("log <verifier key> [<url>]")),
@@ -387,6 +424,18 @@ impl PolicyBuilder {
             ["quorum", name] => self.quorum(name),
             ["quorum", ..] => Err(PolicyRule::Form("quorum <name>|none")),
             [other, ..] => Err(PolicyRule::Keyword(other.to_owned())),
+        }
+    }
+
+    /// A comment of any other form is free text, so it cannot be an error.
+    fn comment(&mut self, words: &[&str]) {
+        match words {
+            ["#", "verified", size, root] => {
+                let pin = parse_decimal(size).zip(root.parse().ok());
+                self.policy.pin = self.policy.pin.max(pin);
+            }
+            ["#", "restore", id] => self.policy.restores.extend(id.parse::<Hash>().ok()),
+            _ => {}
         }
     }
 

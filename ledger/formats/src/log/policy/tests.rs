@@ -414,3 +414,27 @@ fn policy_file_that_notepad_saved_has_the_same_meaning() {
     let saved = Policy::from_file("\u{feff}# 园区\r\nquorum none\r\n".as_bytes());
     assert_eq!(saved.unwrap(), Policy::parse("quorum none\n").unwrap());
 }
+
+#[test]
+fn only_well_formed_comments_pin_a_checkpoint_and_none_changes_a_verdict() {
+    let root = Hash([7; 32]);
+    let plain = park(3, 2);
+    let pinned = plain.clone().pinned(60, root, vec![Hash([1; 32])]);
+    assert_eq!(pinned.to_string().parse(), Ok(pinned.clone()));
+    assert!(
+        pinned
+            .to_string()
+            .ends_with(&format!("\n# verified 60 {root}\n"))
+    );
+    let signed = note(&[(10, 1), (11, 1)]);
+    assert_eq!(pinned.evaluate(&signed), plain.evaluate(&signed));
+
+    for comment in [
+        "# verified by me",
+        "# verified 60",
+        "# restore it",
+        "#verified 60 00",
+    ] {
+        assert_eq!(format!("{plain}{comment}\n").parse(), Ok(plain.clone()));
+    }
+}
