@@ -57,6 +57,7 @@ mod it {
     mod snapshot;
     mod spot;
     mod storage;
+    mod succession;
     mod tenancy;
     pub(crate) mod trading;
     mod trading_properties;

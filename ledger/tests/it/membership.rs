@@ -15,6 +15,7 @@ use wattle_state::ledger::BatchRefusal;
 use wattle_verify::claim::Status;
 use wattle_verify::directory::Directory;
 use wattle_verify::resume::Resumed;
+use wattle_verify::voters::SealDoubt;
 use wattle_verify::{Options, verify, verify_with};
 
 fn register(park: &mut Park, node: u64) -> Vec<u16> {
@@ -336,7 +337,8 @@ fn verification_resumed_after_the_last_change_still_reports_the_voters() {
         };
         let source = Directory::new(folder.path());
         let report = verify_with(&source, &policy, options, &mut |_| {}).report;
-        assert!(report.is_ok(), "{:?}", report.claims);
+        assert_eq!(report.seal_doubt(), Some(SealDoubt::TooFewVoters));
+        assert!(!report.is_ok());
         report.voters.unwrap()
     };
     let whole = told(None);

@@ -76,7 +76,7 @@ pub(crate) fn rotate(park: &mut Park, old: u8, seed: u8) -> u16 {
     submit(park, old, Action::RotateKey { new, proof })
 }
 
-fn restore(park: &mut Park, signers: &[u8], change: fn(&mut Restore)) -> u16 {
+pub(crate) fn restore(park: &mut Park, signers: &[u8], change: fn(&mut Restore)) -> u16 {
     let size = park.ledger.size();
     let root = park.ledger.root();
     let mut restore = Restore {

@@ -2,7 +2,7 @@
 
 use crate::reason::{Reason, reason};
 use crate::summary::Summary;
-use crate::voters::VoterReport;
+use crate::voters::{Obstacle, SealDoubt, Succession, VoterReport};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use wattle_formats::entry::Entry;
@@ -21,7 +21,7 @@ pub enum Claim {
     Tiles,
     /// A log key of the policy signed the checkpoint.
     LogSignatures,
-    /// The policy's quorum cosigned it.
+    /// The policy's quorum cosigned it, and so did the ledger's own.
     Quorum,
     /// Every event is signed by its author, every batch by its leader.
     AuthorSignatures,
@@ -202,6 +202,8 @@ pub struct Report {
     pub not_covered: Vec<String>,
     /// Totals over the entries from `from` onward.
     pub summary: Summary,
+    pub(crate) succession: Option<Result<Succession, Obstacle>>,
+    pub(crate) doubt: Option<SealDoubt>,
 }
 
 impl Report {
@@ -240,6 +242,7 @@ pub(crate) struct Findings {
     history: Option<Reason>,
     /// The first entry that this program is too old to read.
     pub(crate) newer: Option<u64>,
+    pub(crate) doubt: Option<SealDoubt>,
 }
 
 impl Findings {
@@ -310,6 +313,24 @@ impl Findings {
     /// Whether any claim has failed.
     pub(crate) fn has_failed(&self) -> bool {
         !self.failed.is_empty()
+    }
+
+    /// Whether every check of the entries was completed and passed, whoever signed the checkpoint.
+    pub(crate) fn has_sound_entries(&self) -> bool {
+        let is_of_keys = |claim: &Claim| matches!(claim, Claim::LogSignatures | Claim::Quorum);
+        let mut stopped = self.stopped.keys();
+        self.unlinked.is_none()
+            && self.failed.keys().all(is_of_keys)
+            && stopped.all(|claim| is_of_keys(claim) || *claim == Claim::History)
+    }
+
+    /// Turns the failures of these checks into checks that could not be completed.
+    pub(crate) fn withdraw(&mut self, claims: &[Claim], reason: &str) {
+        for claim in claims {
+            if self.failed.remove(claim).is_some() {
+                self.stop(&[*claim], reason);
+            }
+        }
     }
 
     /// Records why checks could not be completed. A failure takes precedence in the report.

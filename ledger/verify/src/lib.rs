@@ -41,12 +41,12 @@ pub mod voters;
 mod walk;
 pub mod witnessed;
 
-use crate::reason::{Reason, reason};
+use crate::reason::reason;
 use claim::{Claim, Findings, Report};
 use collector::MonthCollector;
 use resume::Resumed;
 use start::PriorResults;
-use voters::VoterReport;
+use voters::{SignedCheckpoint, seal};
 use wattle_formats::export::Source;
 use wattle_formats::export::{Progress, START_FILE, checkpoint, is_cut};
 use wattle_formats::log::checkpoint::Checkpoint;
@@ -146,30 +146,33 @@ pub fn verify_collected(
             };
             let walked = walk::walk(source, &checkpoint, begin, progress, &mut findings);
 
-            if findings.newer.is_none() {
+            match walked.own_policies.last() {
+                Some(own) => seal::judge(&note, own, policy, &verdict, &mut findings),
+                None if is_cut(source).unwrap_or(false) => {
+                    seal::judge_names(&checkpoint, policy, &verdict, &mut findings);
+                }
+                None => {}
+            }
+            let knows_nodes = walked.ledger.is_some() || findings.doubt.is_none();
+            if findings.newer.is_none() && knows_nodes {
                 judge_unknown_lines(&verdict, &walked.own_policies, &mut findings);
             }
             list_uncovered(source, checkpoint.size(), &mut findings);
-            let is_satisfied = verdict.satisfied;
-            let is_from_genesis = findings.unchecked == 0;
-            let voters = voters::report(
+
+            let signed = SignedCheckpoint {
                 source,
-                &note,
-                &checkpoint,
+                note: &note,
+                checkpoint: &checkpoint,
                 policy,
-                is_satisfied,
-                is_from_genesis,
-                &walked,
-            );
-            if let Some(voters) = voters.as_ref()
-                && !is_satisfied
-            {
-                findings.add(Claim::Quorum, voter_change_note(voters));
-            }
+                verdict: &verdict,
+            };
+            let voters = signed.report(&walked);
+            let succession = signed.succession(&walked, voters.as_ref(), &mut findings);
 
             (ledger, checked) = (walked.ledger, Some(note));
             Report {
                 voters,
+                succession: Some(succession),
                 origin: Some(checkpoint.origin().to_owned()),
                 size: checkpoint.size(),
                 root: Some(*checkpoint.root()),
@@ -189,6 +192,7 @@ pub fn verify_collected(
     report.difference = findings.difference.take().map(|difference| *difference);
     (report.from, report.unchecked) = (findings.from, findings.unchecked);
     report.unlinked = findings.unlinked;
+    report.doubt = findings.doubt;
     report.claims = findings.into_claims();
     if let Some(discarded) = discarded {
         report.discard(discarded);
@@ -242,26 +246,6 @@ fn judge_signatures(verdict: &PolicyVerdict, policy: &Policy, findings: &mut Fin
         );
         findings.fail(Claim::Quorum, None, reason);
     }
-}
-
-/// The text added to a failed quorum check when the voters have changed.
-fn voter_change_note(voters: &VoterReport) -> Reason {
-    let vouched = match voters.vouched {
-        Some(size) => reason!(
-            "the trust policy's quorum signed the first {0} entries",
-            size
-        ),
-        None => "no earlier checkpoint in the export meets the trust policy's quorum".into(),
-    };
-    let mut text = reason!(
-        "; the voting nodes have since changed: {0} of the ledger's {1} current voters signed \
-         ({2} required), and ",
-        voters.cosigned.len(),
-        voters.voters.len(),
-        voters.quorum
-    );
-    text.append(vouched);
-    text
 }
 
 /// An export is stricter than a signed note: a signature by a key that is in neither the policy nor

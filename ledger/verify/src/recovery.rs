@@ -4,6 +4,7 @@ use crate::claim::{Claim, Finding, Report, Status};
 use crate::reason::reason;
 use crate::start::read_state;
 use crate::summary::Summary;
+use crate::voters::VoterHistory;
 use serde::Serialize;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
@@ -46,9 +47,7 @@ pub struct Lineage {
     genesis: Genesis,
     /// Each node with the entry that added it.
     nodes: Vec<(u64, NodeRecord)>,
-    voters: Vec<NodeId>,
-    /// The sets of voters that came before those.
-    former_voters: Vec<Vec<NodeId>>,
+    voters: VoterHistory,
     restores: Vec<Recovered>,
 }
 
@@ -61,7 +60,7 @@ impl Recovered {
         }
     }
 
-    fn of(record: &Record) -> Option<Recovered> {
+    pub(crate) fn of(record: &Record) -> Option<Recovered> {
         Some(Recovered::new(record.id, record.operation.restore()?))
     }
 }
@@ -88,7 +87,7 @@ impl Lineage {
             restores: records.filter_map(Recovered::of).collect(),
             ..Lineage::found(opening.genesis())
         };
-        lineage.replace_voters(members.membership().voters);
+        lineage.voters.skip_to(&opening);
 
         for entry in Entries::open_partial(source)?.starting_at(opening.size()) {
             let entry = entry?;
@@ -103,16 +102,15 @@ impl Lineage {
         Lineage {
             genesis: genesis.clone(),
             nodes: founders.iter().map(|node| (0, node.clone())).collect(),
-            voters: founders.iter().map(|node| node.id).collect(),
-            former_voters: Vec::new(),
+            voters: VoterHistory::found(genesis),
             restores: Vec::new(),
         }
     }
 
     /// Applies the next entry of an export or a view.
     pub(crate) fn take(&mut self, index: u64, entry: &Entry) {
+        self.voters.take(index, entry);
         match entry {
-            Entry::Voters { voters, .. } => self.replace_voters(voters.clone()),
             Entry::Event { signed, outcome } if *outcome == [0] => {
                 if let Ok(event) = SignedEvent::parse(signed)
                     && let Action::RegisterNode(node) = &event.body().action
@@ -126,7 +124,6 @@ impl Lineage {
                     .restore()
                     .filter(|restore| restore.size == index)
                 {
-                    self.replace_voters(restore.voters.iter().map(|node| node.id).collect());
                     self.nodes
                         .extend(restore.voters.iter().map(|node| (index, node.clone())));
                     self.restores.push(Recovered::new(request.id(), restore));
@@ -136,17 +133,10 @@ impl Lineage {
         }
     }
 
-    fn replace_voters(&mut self, voters: Vec<NodeId>) {
-        if voters != self.voters {
-            let former = std::mem::replace(&mut self.voters, voters);
-            self.former_voters.push(former);
-        }
-    }
-
     /// Whether a quorum of the voters of any one time has signed a checkpoint.
     pub fn has_sealed(&self, note: &Note) -> bool {
-        let all = self.former_voters.iter().chain([&self.voters]);
-        let mut policies = all.filter_map(|voters| self.policy_of_voters(voters));
+        let sets = self.voters.sets().iter();
+        let mut policies = sets.filter_map(|set| self.policy_of_voters(&set.voters));
         policies.any(|policy| policy.evaluate(note).satisfied)
     }
 
@@ -163,7 +153,7 @@ impl Lineage {
     /// The policy of the last voters. Their authority derives from the genesis alone, so this
     /// suits an operator's own backup, but not a regulator.
     pub fn policy(&self) -> Option<Policy> {
-        self.policy_of_voters(&self.voters)
+        self.policy_of_voters(&self.voters.sets().last()?.voters)
     }
 
     fn policy_of_voters(&self, voters: &[NodeId]) -> Option<Policy> {
@@ -284,18 +274,5 @@ impl Report {
             message,
         });
         self.discarded = Some(discarded);
-    }
-
-    /// The restores that no checkpoint under the policy covers, so they still need acceptance.
-    pub fn unaccepted(&self) -> impl Iterator<Item = &Recovered> {
-        let vouched = self
-            .voters
-            .as_ref()
-            .and_then(|voters| voters.vouched)
-            .unwrap_or(0);
-        self.summary
-            .recovered
-            .iter()
-            .filter(move |restore| restore.size >= vouched)
     }
 }

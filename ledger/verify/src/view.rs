@@ -7,8 +7,8 @@
 //! leaves, is reported as not checked. Omitted trailing events cannot be detected, so each key's
 //! last sequence number is reported for the participant to compare.
 //!
-//! A view has every change of the park's nodes, so it knows their keys. Only the policy's keys
-//! count toward the quorum.
+//! A view has every change of the park's nodes, so it knows their keys. Like an export, it needs
+//! their quorum as well as the policy's.
 
 mod hashes;
 mod own;
@@ -23,6 +23,7 @@ use crate::reason::{Reason, reason};
 use crate::recovery::Lineage;
 use crate::replay::Leaf;
 use crate::summary::Summary;
+use crate::voters::{SealDoubt, seal};
 use crate::{is_covered, judge_signatures, judge_unknown_lines, read_checkpoint};
 use hashes::Hashes;
 use own::OwnChecks;
@@ -36,7 +37,6 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::holders::Holders;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::log::checkpoint::Checkpoint;
-use wattle_formats::log::note::Note;
 use wattle_formats::log::policy::Policy;
 use wattle_formats::log::tiles::{TileKind, TilePath};
 use wattle_formats::log::tree::leaf_hash;
@@ -97,11 +97,7 @@ impl ViewReport {
     /// Whether nothing failed, but the view was sealed by other voters than the policy names. It
     /// then proves nothing, and its reader needs the current policy.
     pub fn needs_other_policy(&self) -> bool {
-        let claims = || self.report.claims.iter();
-        claims().all(|finding| finding.status != Status::Failed)
-            && claims().any(|finding| {
-                finding.claim == Claim::Quorum.name() && finding.status == Status::NotChecked
-            })
+        self.report.seal_doubt() == Some(SealDoubt::OtherVoters)
     }
 }
 
@@ -170,16 +166,9 @@ pub fn verify_view(
             let verdict = policy.evaluate(&note);
             let founders = lineage.as_ref().map(|lineage| lineage.genesis().policy());
             let voters = lineage.as_ref().and_then(Lineage::policy);
-            let is_outdated = !verdict.satisfied
-                && verdict.bad.is_empty()
-                && voters
-                    .as_ref()
-                    .is_some_and(|voters| is_sealed_by_others(&note, voters, policy));
-            if is_outdated {
-                let reason = "the trust policy names other voting nodes than those that signed";
-                findings.stop(&[Claim::LogSignatures, Claim::Quorum], reason);
-            } else {
-                judge_signatures(&verdict, policy, &mut findings);
+            judge_signatures(&verdict, policy, &mut findings);
+            if let Some(voters) = &voters {
+                seal::judge(&note, voters, policy, &verdict, &mut findings);
             }
 
             if findings.newer.is_none() {
@@ -196,22 +185,9 @@ pub fn verify_view(
     }
 
     view.report.not_covered = std::mem::take(&mut findings.not_covered);
+    view.report.doubt = findings.doubt;
     view.report.claims = findings.into_claims();
     view
-}
-
-/// Whether a view's last voters have sealed it, and the policy is for other nodes of that park.
-fn is_sealed_by_others(note: &Note, voters: &Policy, policy: &Policy) -> bool {
-    let is_voter = |key| voters.logs().iter().any(|log| log.key == key);
-    let has_same_nodes = policy.logs().len() == voters.logs().len()
-        && policy.logs().iter().all(|log| is_voter(log.key.clone()));
-    let origin = voters.logs().first().map(|log| log.key.name());
-    let is_same_park = policy
-        .logs()
-        .iter()
-        .any(|log| Some(log.key.name()) == origin);
-
-    is_same_park && !has_same_nodes && voters.evaluate(note).satisfied
 }
 
 type Input<'a> = (&'a dyn Source, &'a Checkpoint, Header);
@@ -235,6 +211,11 @@ fn read_leaves(
             return None;
         }
     };
+
+    if holders.name(header.participant).is_none() {
+        let reason = reason!("participant {0} is not registered", header.participant);
+        findings.fail(Claim::Form, None, reason);
+    }
 
     let (readers, first_bad) = parallel::with_checker(|checker| {
         let mut pass = Pass {

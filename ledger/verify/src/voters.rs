@@ -1,22 +1,31 @@
-//! Reports voter changes since the trust policy was written.
+//! Changes of voters since the trust policy was written.
 //!
-//! The policy decides the result, because it is independent of the export. If the voters have
-//! changed, the report also shows the log's current quorum, and the latest checkpoint of this log
-//! in the export that the policy still accepts.
+//! A checkpoint needs the policy's quorum, which is independent of the export, and the ledger's
+//! own (`seal`). Trust moves to later voters only on request, by the rule of [`Succession`].
+
+mod history;
+pub(crate) mod seal;
+mod succession;
+
+pub use history::{VoterHistory, VoterSet};
+pub use seal::SealDoubt;
+pub use succession::{Obstacle, PinnedEntries, Succession};
 
 use serde::Serialize;
 use std::fmt::Write as _;
 use wattle_formats::export::{CHECKPOINT_BYTES_MAX, Source, tile_bytes};
-use wattle_formats::genesis::{self, Genesis};
+use wattle_formats::genesis;
+use wattle_formats::hash::Hash;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::note::{Note, VerifierKey};
-use wattle_formats::log::policy::{PARK_GROUP, Policy, PolicyError};
+use wattle_formats::log::policy::{PARK_GROUP, Policy, PolicyError, PolicyVerdict};
 use wattle_formats::log::proof;
 use wattle_formats::log::tiles::TileHashes;
 use wattle_formats::nodes::{MemberChange, seal_quorum};
 use wattle_formats::registration::NodeId;
-use wattle_state::registry::members::Members;
 
+use crate::claim::{Claim, Findings, Report, Status};
+use crate::reason::{Reason, reason};
 use crate::walk::PassResult;
 
 /// The maximum number of membership steps to list. Earlier ones are only counted.
@@ -31,6 +40,7 @@ const OLDER_FOLDER: &str = "checkpoints/";
 pub(crate) struct Steps {
     pub(crate) count: u64,
     last: Vec<VoterStep>,
+    pub(crate) history: VoterHistory,
 }
 
 impl Steps {
@@ -74,18 +84,48 @@ pub struct VoterReport {
     /// The size up to which the policy's quorum vouches for this log: the checkpoint's or that of
     /// an older one in the export.
     pub vouched: Option<u64>,
-    /// Whether the policy's nodes are among those of a log that was replayed from the genesis which
-    /// the policy names. A node that joined later has no checkpoint that they signed.
+    /// Whether the policy's nodes once voted together in the entries that were read. A node that
+    /// joined later has no checkpoint that they signed.
     pub is_rooted: bool,
-    /// A policy that trusts the current voters, to be pinned after reviewing the changes.
+    /// The policy of the current voters. Only a [`Succession`] says whether it deserves trust.
     pub policy: String,
 }
 
-impl VoterReport {
-    /// Whether the current voters sealed the export, and descend from the policy's.
-    pub fn follows_policy(&self) -> bool {
-        self.is_sealed && (self.vouched.is_some() || self.is_rooted)
+impl Report {
+    /// The offer to trust the export's last voters.
+    ///
+    /// # Errors
+    /// Why there is none.
+    pub fn succession(&self) -> Result<&Succession, Obstacle> {
+        match &self.succession {
+            Some(found) if self.discarded.is_none() => found.as_ref().map_err(|obstacle| *obstacle),
+            _ => Err(Obstacle::Unverified),
+        }
     }
+
+    /// What the signatures leave open, if no check failed.
+    pub fn seal_doubt(&self) -> Option<SealDoubt> {
+        let mut statuses = self.claims.iter().map(|finding| finding.status);
+        let has_failed = statuses.any(|status| status == Status::Failed);
+        self.doubt
+            .filter(|_| !has_failed && self.unlinked.is_none())
+    }
+}
+
+/// Whether a policy trusts any log key of this ledger.
+fn names_origin(policy: &Policy, origin: &str) -> bool {
+    policy.logs().iter().any(|log| log.key.name() == origin)
+}
+
+/// Whether a note has what a policy requires of the park's nodes, even if it lacks a witness.
+pub fn accepts_nodes(policy: &Policy, origin: &str, verdict: &PolicyVerdict) -> bool {
+    let witnesses = witnesses_of(policy, origin);
+    let is_witness = |name: &str| {
+        let mut named = policy.witnesses().iter();
+        named.any(|witness| witness.name == name && witnesses.contains(&witness.key))
+    };
+    !verdict.log_signatures.is_empty()
+        && policy.is_quorum(|name| verdict.cosigned.contains_key(name) || is_witness(name))
 }
 
 /// The witnesses that a policy trusts, other than the park's own nodes.
@@ -118,60 +158,121 @@ pub fn with_witnesses(text: &str, witnesses: &[VerifierKey]) -> Result<String, P
     Policy::parse(&text).map(|_| text)
 }
 
-/// Evaluates the checkpoint against the current voters. Returns `None` if they never changed.
-pub(crate) fn report(
-    source: &dyn Source,
-    note: &Note,
-    checkpoint: &Checkpoint,
-    policy: &Policy,
-    is_satisfied: bool,
-    is_from_genesis: bool,
-    pass: &PassResult,
-) -> Option<VoterReport> {
-    let ledger = pass.ledger.as_ref()?;
-    let genesis = ledger.genesis();
-    let members = ledger.members();
-    let steps = &pass.steps;
-
-    // The entries that were read may start after the last change.
-    if steps.count == 0 && members.membership().since == 0 {
-        return None;
-    }
-    let voters = members.voters();
-    let own = genesis::policy(genesis, &voters);
-    let verdict = own.evaluate(note);
-    let has_cosigned = |id: &NodeId| verdict.cosigned.contains_key(&genesis.cosigner_name(*id));
-    let ids: Vec<NodeId> = voters.iter().map(|record| record.id).collect();
-    let vouched = if is_satisfied {
-        Some(checkpoint.size())
-    } else {
-        older(source, checkpoint, policy)
-    };
-    Some(VoterReport {
-        steps: steps.count,
-        latest: steps.last.clone(),
-        since: members.membership().since,
-        quorum: seal_quorum(ids.len()),
-        cosigned: ids.iter().copied().filter(has_cosigned).collect(),
-        voters: ids,
-        is_sealed: verdict.satisfied,
-        vouched,
-        is_rooted: is_from_genesis && names_only(policy, genesis, members),
-        policy: own.to_string(),
-    })
+/// An export's checkpoint, and what the policy makes of its signatures.
+pub(crate) struct SignedCheckpoint<'a> {
+    pub(crate) source: &'a dyn Source,
+    pub(crate) note: &'a Note,
+    pub(crate) checkpoint: &'a Checkpoint,
+    pub(crate) policy: &'a Policy,
+    pub(crate) verdict: &'a PolicyVerdict,
 }
 
-/// Whether all of a policy's log keys belong to this park's nodes. Their names contain the hash of
-/// the genesis.
-fn names_only(policy: &Policy, genesis: &Genesis, members: &Members) -> bool {
-    let is_own = |key: &VerifierKey| {
-        let mut nodes = members.records();
-        nodes.any(|node| {
-            let own = genesis::policy(genesis, std::slice::from_ref(node));
-            own.logs().iter().any(|log| log.key == *key)
+impl SignedCheckpoint<'_> {
+    /// Evaluates the checkpoint against the current voters. Returns `None` if they never changed.
+    pub(crate) fn report(&self, pass: &PassResult) -> Option<VoterReport> {
+        let ledger = pass.ledger.as_ref()?;
+        let genesis = ledger.genesis();
+        let members = ledger.members();
+        let steps = &pass.steps;
+
+        // The entries that were read may start after the last change.
+        if steps.count == 0 && members.membership().since == 0 {
+            return None;
+        }
+        let voters = members.voters();
+        let own = genesis::policy(genesis, &voters);
+        let verdict = own.evaluate(self.note);
+        let has_cosigned = |id: &NodeId| verdict.cosigned.contains_key(&genesis.cosigner_name(*id));
+        let ids: Vec<NodeId> = voters.iter().map(|record| record.id).collect();
+        let vouched = if self.verdict.satisfied {
+            Some(self.checkpoint.size())
+        } else {
+            older(self.source, self.checkpoint, self.policy)
+        };
+        Some(VoterReport {
+            steps: steps.count,
+            latest: steps.last.clone(),
+            since: members.membership().since,
+            quorum: seal_quorum(ids.len()),
+            cosigned: ids.iter().copied().filter(has_cosigned).collect(),
+            voters: ids,
+            is_sealed: verdict.satisfied,
+            vouched,
+            is_rooted: succession::first_vote(self.policy, ledger, &steps.history).is_some(),
+            policy: own.to_string(),
         })
+    }
+
+    /// Decides whether trust may move, after all other checks. Where the policy's nodes have not
+    /// signed, a rollback fails the history check.
+    pub(crate) fn succession(
+        &self,
+        pass: &PassResult,
+        voters: Option<&VoterReport>,
+        findings: &mut Findings,
+    ) -> Result<Succession, Obstacle> {
+        let has_other_voters = findings.doubt == Some(SealDoubt::OtherVoters);
+        let ledger = match &pass.ledger {
+            None if has_other_voters => return Err(Obstacle::Cut),
+            Some(ledger) if findings.has_sound_entries() && self.verdict.bad.is_empty() => ledger,
+            _ => return Err(Obstacle::Unverified),
+        };
+
+        // The entries before the first one read were verified earlier, or the policy vouches for
+        // them.
+        let pinned = PinnedEntries::of(self.policy, |size, root| {
+            size <= findings.from || is_prefix(self.source, self.checkpoint, size, &root)
+        });
+        let is_satisfied = self.verdict.satisfied.then_some(self.checkpoint.size());
+        let vouched = voters.map_or(is_satisfied, |voters| voters.vouched);
+        let history = &pass.steps.history;
+        let found = Succession::of(self.policy, self.note, ledger, history, vouched, pinned);
+
+        match (&found, voters) {
+            (Ok(_), None) => return Err(Obstacle::Unchanged),
+            (Err(Obstacle::RolledBack(size)), _) if has_other_voters => {
+                let reason = reason!(
+                    "the export lacks the checkpoint of {0} entries that the trust policy pins",
+                    size
+                );
+                findings.fail(Claim::History, None, reason);
+            }
+            (_, Some(voters)) => findings.add(Claim::Quorum, change_note(voters)),
+            _ => {}
+        }
+        found
+    }
+}
+
+/// The text added to a failed quorum check when the voters have changed.
+fn change_note(voters: &VoterReport) -> Reason {
+    let vouched = match voters.vouched {
+        Some(size) => reason!(
+            "the trust policy's quorum signed the first {0} entries",
+            size
+        ),
+        None => "no earlier checkpoint in the export meets the trust policy's quorum".into(),
     };
-    !policy.logs().is_empty() && policy.logs().iter().all(|log| is_own(&log.key))
+    let mut text = reason!(
+        "; the voting nodes have since changed: {0} of the ledger's {1} current voters signed \
+         ({2} required), and ",
+        voters.cosigned.len(),
+        voters.voters.len(),
+        voters.quorum
+    );
+    text.append(vouched);
+    text
+}
+
+/// Whether the checkpoint's tree starts with this one. Only a proof shows that, because a partial
+/// verification does not check every tile.
+fn is_prefix(source: &dyn Source, checkpoint: &Checkpoint, size: u64, root: &Hash) -> bool {
+    let mut hashes = TileHashes::new(checkpoint.size(), |path| {
+        tile_bytes(source, *path).map(|(_, bytes)| bytes)
+    });
+    proof::prove_consistency(&mut hashes, size, checkpoint.size()).is_ok_and(|path| {
+        proof::verify_consistency(size, root, checkpoint.size(), checkpoint.root(), &path).is_ok()
+    })
 }
 
 /// The size of the latest older checkpoint of this log that the policy accepts.
@@ -211,11 +312,7 @@ pub(crate) fn trusted_checkpoint_at(
     if !is_same || !policy.evaluate(&note).satisfied {
         return None;
     }
-    let mut hashes = TileHashes::new(checkpoint.size(), |path| {
-        tile_bytes(source, *path).map(|(_, bytes)| bytes)
-    });
-    let root = proof::root(&mut hashes, size).ok()?;
-    (root == *older.root()).then_some((note, older))
+    is_prefix(source, checkpoint, size, older.root()).then_some((note, older))
 }
 
 /// Whether a path is that of an older checkpoint of a log of this size.

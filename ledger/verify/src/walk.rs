@@ -13,7 +13,7 @@ use crate::reason::{Reason, reason};
 use crate::replay::{Leaf, Replay};
 use crate::start::Start;
 use crate::summary::Summary;
-use crate::voters::Steps;
+use crate::voters::{Steps, VoterHistory};
 use std::sync::Arc;
 use wattle_formats::codec::CodecError;
 use wattle_formats::derived::Fact;
@@ -408,6 +408,8 @@ fn found(leaf: &Leaf, checkpoint: &Checkpoint) -> Result<Readers, Reason> {
     }
     let mut summary = Summary::found(&genesis);
     summary.leaf(leaf);
+    let mut steps = Steps::default();
+    steps.history = VoterHistory::found(&genesis);
     Ok(Readers {
         authors: Authors::found(&genesis),
         replay: lane(Replay::found(&genesis)),
@@ -418,7 +420,7 @@ fn found(leaf: &Leaf, checkpoint: &Checkpoint) -> Result<Readers, Reason> {
         matching: Matching::default(),
         months: MonthBooks::found(&genesis),
         summary,
-        steps: Steps::default(),
+        steps,
     })
 }
 
@@ -433,6 +435,8 @@ impl Readers {
         let state = ledger.state();
         let mut summary = Summary::found(genesis);
         summary.continue_from(state);
+        let mut steps = Steps::default();
+        steps.history.skip_to(&ledger);
         Readers {
             authors: Authors::from_state(genesis, state),
             certificates: Books::from_state(state),
@@ -443,7 +447,7 @@ impl Readers {
             completed: ledger.size(),
             findings: Findings::default(),
             replay: lane(Replay::from_ledger(ledger)),
-            steps: Steps::default(),
+            steps,
         }
     }
 
@@ -462,6 +466,7 @@ impl Readers {
         if matches!(leaf.entry, Entry::Recovery(_)) {
             self.steps.count += 1;
         }
+        self.steps.history.take(leaf.index, &leaf.entry);
         self.summary.leaf(&leaf);
         self.matching.leaf(&leaf, findings);
         let job = self.authors.leaf(leaf.index, &leaf.entry, findings);

@@ -70,7 +70,7 @@ impl Forger {
         }
     }
 
-    /// The tampered view for a seed. `None` if the mutation changed nothing or did not apply.
+    /// The tampered view for a seed. `None` if the mutation did not apply, or gave a true view.
     #[must_use]
     pub fn forge_view(&self, seed: u64) -> Option<ForgedView> {
         let mut rng = SplitMix64::from_seed(seed);
@@ -82,7 +82,10 @@ impl Forger {
             1 => self.changed_leaves(participant, &honest, &mut rng)?,
             _ => self.forge_signed_log(participant, &mut rng)?,
         };
-        (forged.doctored.files != honest).then_some(forged)
+
+        // Participants without entries of their own have views that differ only in the ID.
+        let is_true_view = |participant| self.view(participant) == forged.doctored.files;
+        (!self.participants().into_iter().any(is_true_view)).then_some(forged)
     }
 
     fn participants(&self) -> Vec<ParticipantId> {
@@ -347,6 +350,21 @@ fn change_file(files: &mut Files, rng: &mut SplitMix64) -> String {
 mod tests {
     use super::*;
     use std::collections::BTreeMap;
+
+    #[test]
+    fn view_under_another_id_fails_unless_it_is_the_true_view_of_that_participant() {
+        let forger = Forger::prepare().unwrap();
+        let participants = forger.participants();
+        for owner in &participants {
+            let honest = forger.view(*owner);
+            for other in (0..10).map(ParticipantId) {
+                let relabeled = with_leaves(&honest, other, &leaves_of(&honest));
+                let is_true = participants.contains(&other) && forger.view(other) == relabeled;
+                let holds = forger.judge_view(&relabeled).holds();
+                assert_eq!(holds, is_true, "the view of {owner} as that of {other}");
+            }
+        }
+    }
 
     #[test]
     fn honest_views_verify_and_tampered_views_fail() {
