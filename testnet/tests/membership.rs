@@ -224,7 +224,7 @@ fn second_node_joins_and_the_founding_node_is_removed() {
     let told = String::from_utf8_lossy(&refused.stdout).into_owned();
     assert_eq!(refused.status.code(), Some(5), "{told}");
     assert!(
-        wording::unwrapped(&told).contains("quorum FAILED"),
+        wording::unwrapped(&told).contains("quorum not checked"),
         "{told}"
     );
     // After the verdict, the checks and the checkpoint, the voters are compared with the policy.

@@ -23,6 +23,13 @@ pub(crate) mod told {
     pub use crate::told::{FailureDescription as Told, diagnostics as told};
 }
 
+pub(crate) mod verdict {
+    /// Superseded by [`offer`](crate::succession::offer), which also covers an intact export.
+    pub fn has_new_voters(report: &wattle_verify::claim::Report) -> bool {
+        crate::succession::offer(report).is_some() && !report.is_ok()
+    }
+}
+
 impl Green {
     /// Like [`Green::add_accounts`], but drafts the open months again.
     #[doc(hidden)]

@@ -3,7 +3,7 @@
 use tr::tr;
 use wattle_formats::recovery::{Operation, Record};
 use wattle_formats::registration::Role;
-use wattle_verify::claim::{Claim, Report, Status};
+use wattle_verify::claim::Report;
 use wattle_verify::recovery::{Discarded, Recovered};
 use wattle_words::{message, moment};
 
@@ -18,16 +18,12 @@ pub fn operation(operation: &Operation) -> String {
         } => message!("recovery.registrar", key),
         Operation::ReplaceOffice { key, .. } => message!("recovery.treasurer", key),
         Operation::Restore(restore) => {
-            let voters: Vec<String> = restore
-                .voters
-                .iter()
-                .map(|node| node.id.to_string())
-                .collect();
+            let voters = Vec::from_iter(restore.voters.iter().map(|node| node.id));
             message!(
                 "recovery.restore",
                 restore.size,
                 restore.root,
-                voters.join(", ")
+                crate::succession::nodes_text(&voters)
             )
         }
         Operation::Finish => message!("recovery.finish"),
@@ -57,16 +53,7 @@ pub fn discarded(discarded: &Discarded) -> String {
     message!("recovery.discarded", size, seen, seen - size)
 }
 
-/// The newest restore, if an export fails only because the policy predates it.
+/// The newest restore, if an export has no verdict only because the policy predates it.
 pub fn awaits_acceptance(report: &Report) -> Option<&Recovered> {
-    let of_policy = [Claim::LogSignatures.name(), Claim::Quorum.name()];
-    let is_sound = report
-        .claims
-        .iter()
-        .all(|finding| finding.status == Status::Ok || of_policy.contains(&finding.claim));
-    let is_linked = report
-        .voters
-        .as_ref()
-        .is_some_and(|voters| voters.follows_policy());
-    report.unaccepted().last().filter(|_| is_sound && is_linked)
+    crate::succession::offer(report)?.restores.last()
 }

@@ -63,9 +63,6 @@ pub fn meaning(claim: &str) -> Option<String> {
 
 /// Describes all failures of a report, the most informative first.
 pub fn diagnostics(report: &Report, source: &dyn Source, folder: &str) -> Vec<FailureDescription> {
-    if crate::recovery::awaits_acceptance(report).is_some() {
-        return Vec::new();
-    }
     let failed = report
         .claims
         .iter()

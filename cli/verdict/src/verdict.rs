@@ -7,18 +7,17 @@ use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::log::Policy;
 use wattle_formats::log::tiles::TilePath;
 use wattle_formats::recovery::Record;
-use wattle_formats::registration::NodeId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_verify::claim::{Claim, Finding, Report, Status, Unlinked};
 use wattle_verify::coverage::{Coverage, Stage};
 use wattle_verify::recovery::{Discarded, Recovered};
-use wattle_verify::voters::VoterReport;
+use wattle_verify::voters::Obstacle;
 use wattle_words::message;
 
 use crate::dropped::DroppedEntry;
 pub use crate::period::period_text;
 use crate::told::FailureDescription;
-use crate::{figures, recovery};
+use crate::{figures, recovery, succession};
 use wattle_defaults::published::table_month;
 use wattle_formats::books::{OfficeReadings, Reconciliation, ResaleLimit};
 use wattle_formats::identifier::Retraction;
@@ -26,6 +25,9 @@ use wattle_reports::overcharge::PeriodExcess;
 use wattle_reports::solar::PeriodGreen;
 use wattle_words::moment;
 use wattle_words::text::printable;
+
+#[doc(hidden)]
+pub use crate::compat::verdict::has_new_voters;
 
 /// The verdict's name in the `--json` list of checks.
 const NAME: &str = "verdict";
@@ -253,7 +255,8 @@ impl<'a> Verdict<'a> {
     /// Two lines: whether the ledger is intact, and whether
     /// anyone was overcharged.
     pub fn answers(&self, report: &Report) -> [String; 2] {
-        let is_altered = [changed_sentence(), message!("verdict.fork")].contains(&self.reason);
+        let is_altered = [changed_sentence(), message!("verdict.fork")].contains(&self.reason)
+            || matches!(report.succession(), Err(Obstacle::RolledBack(_)));
         let integrity = if report.is_ok() && report.unchecked > 0 {
             tr!("yes, from entry {} on", report.unchecked)
         } else if report.is_ok() {
@@ -293,24 +296,6 @@ pub fn answer_lines(integrity: &str, overcharge: &str) -> [String; 2] {
     ]
 }
 
-/// Whether an export fails only because it has new voters that the policy does not name, although
-/// they descend from those that it does.
-pub fn has_new_voters(report: &Report) -> bool {
-    let failed = report.claims.iter();
-    let mut failed = failed.filter(|finding| finding.status == Status::Failed);
-    let is_named = |node: &NodeId| {
-        let end = format!("/node/{node}");
-        report.cosigners.keys().any(|name| name.ends_with(&end))
-    };
-    let follows = |voters: &VoterReport| {
-        let mut signed = voters.cosigned.iter();
-        voters.follows_policy() && signed.any(|node| !is_named(node))
-    };
-    let of_policy = [Claim::LogSignatures.name(), Claim::Quorum.name()];
-    failed.all(|finding| of_policy.contains(&finding.claim))
-        && report.voters.as_ref().is_some_and(follows)
-}
-
 /// Classifies a failure, because not every export that fails was forged.
 fn failed_sentence(report: &Report, policy: &[u8]) -> String {
     let failed = report.claims.iter();
@@ -320,9 +305,6 @@ fn failed_sentence(report: &Report, policy: &[u8]) -> String {
         let mut failed = failed.iter();
         failed.all(|name| claims.iter().any(|claim| claim.name() == *name))
     };
-    if let Some(restore) = recovery::awaits_acceptance(report) {
-        return message!("verdict.restored", restore.size);
-    }
     let is_altered = Claim::ON_LEAVES
         .iter()
         .any(|claim| failed.contains(&claim.name()));
@@ -343,9 +325,6 @@ fn failed_sentence(report: &Report, policy: &[u8]) -> String {
         return message!("verdict.damaged");
     }
     if only(&[Claim::LogSignatures, Claim::Quorum]) {
-        if has_new_voters(report) {
-            return message!("verdict.new-voters");
-        }
         return if !report.origin.as_ref().is_some_and(is_named) {
             message!("verdict.other-ledger")
         } else if only(&[Claim::Quorum]) {
@@ -353,6 +332,12 @@ fn failed_sentence(report: &Report, policy: &[u8]) -> String {
         } else {
             message!("verdict.unsigned")
         };
+    }
+    if let Err(obstacle @ Obstacle::RolledBack(_)) = report.succession() {
+        return tr!(
+            "Verification failed: {}. Keep this export as evidence.",
+            succession::cause(obstacle)
+        );
     }
     if only(&[Claim::History]) {
         return message!("verdict.fork");
@@ -368,7 +353,9 @@ fn undecided_sentence(report: &Report) -> String {
     match report.unlinked {
         Some(Unlinked::Older) => message!("verdict.older"),
         Some(Unlinked::Gap) => message!("verdict.gap"),
-        None => message!("verdict.unchecked"),
+        None => {
+            succession::undecided_sentence(report).unwrap_or_else(|| message!("verdict.unchecked"))
+        }
     }
 }
 
@@ -404,7 +391,8 @@ fn passed_sentence(report: &Report, has_excess: bool) -> String {
         .recovered
         .iter()
         .map(|restore| message!("recovery.notice", restore.size));
-    let totals = restores.fold(totals, |totals, notice| format!("{totals} {notice}"));
+    let notices = restores.chain(succession::notice(report));
+    let totals = notices.fold(totals, |totals, notice| format!("{totals} {notice}"));
     match coverage.double_signing.len() {
         0 => format!("{scope} {totals}"),
         cases => format!(

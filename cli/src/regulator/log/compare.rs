@@ -15,10 +15,10 @@ use wattle_formats::log::note::MAX_NOTE_BYTES;
 use wattle_formats::log::proof::{prove_prefix, root};
 use wattle_formats::log::{Checkpoint, Note, Policy, TileHashes, TilePath};
 use wattle_region::archive::Files;
-use wattle_verify::content;
 use wattle_verify::recovery::{self, Discarded};
+use wattle_verify::{content, verify};
 use wattle_words::shown;
-use wattle_words::terminal::line;
+use wattle_words::terminal::{line, paragraph};
 
 use super::args::CompareArgs;
 use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
@@ -81,19 +81,13 @@ pub(crate) fn run(
         side.check(small.checkpoint.origin())?;
     }
     let discarded = find_discarding_restore(&small, &large)?;
-    let kept = |export: &Files| recovery::precedes_restore(export, &small.checkpoint);
-    match (
-        small.check_policy(policy.as_ref()),
-        large.check_policy(policy.as_ref()),
-    ) {
-        // No policy knows the voters on both sides of a restore.
-        (Ok(()), Err(_)) if discarded.is_some() => {}
-        (Err(_), Ok(())) if discarded.is_some() || large.export.as_ref().is_some_and(kept) => {}
-        (small, large) => small.and(large)?,
-    }
     let agree = match discarded {
         Some(_) => Some(false),
         None => agree(&small, &large)?,
+    };
+    let is_signed = match &policy {
+        Some(policy) => check_signers([&small, &large], policy, agree, discarded.is_some())?,
+        None => false,
     };
     let first_difference = match agree {
         Some(false) => difference(&small, &large)?,
@@ -106,7 +100,7 @@ pub(crate) fn run(
     let report = ComparisonReport {
         sizes: [small.checkpoint.size(), large.checkpoint.size()],
         agree,
-        signatures_verified: policy.is_some() && discarded.is_none(),
+        signatures_verified: is_signed,
         first_difference,
         evidence,
         discarded,
@@ -114,7 +108,14 @@ pub(crate) fn run(
     output.print(&report, |writer| {
         report.write(writer)?;
         match policy {
-            Some(_) => Ok(()),
+            Some(_) if is_signed || discarded.is_some() => Ok(()),
+            Some(_) => paragraph(
+                writer,
+                &tr!(
+                    "NOT VERIFIED: the voting nodes have changed, and your policy does not name \
+                     those that signed the longer ledger."
+                ),
+            ),
             None => line(
                 writer,
                 &tr!("NOT VERIFIED: signatures are not checked without --policy."),
@@ -151,6 +152,27 @@ pub(crate) fn run(
                 large.checkpoint.size()
             ),
         )),
+    }
+}
+
+/// Fails unless the policy accepts the sides or can follow their voters. Returns whether its keys
+/// vouch for both, which they also do by signing the larger of two copies that agree.
+fn check_signers(
+    [small, large]: [&Side; 2],
+    policy: &Policy,
+    agree: Option<bool>,
+    is_restored: bool,
+) -> Result<bool, Failure> {
+    let follows = |export: &Files| {
+        let report = verify(export, policy, &mut progress("verified"));
+        report.succession().is_ok()
+    };
+    let is_prefix = agree == Some(true);
+    match (small.check_policy(policy), large.check_policy(policy)) {
+        (Ok(()), _) | (_, Ok(())) if is_restored => Ok(false),
+        (Err(_), Ok(())) if is_prefix && policy.evaluate(&small.note).bad.is_empty() => Ok(true),
+        (_, Err(_)) if is_prefix && large.export.as_ref().is_some_and(follows) => Ok(false),
+        (small, large) => small.and(large).map(|()| true),
     }
 }
 
@@ -302,10 +324,7 @@ impl Side {
 
     /// Requires a valid log signature under the policy, and no invalid signature from any of its
     /// keys.
-    fn check_policy(&self, policy: Option<&Policy>) -> Result<(), Failure> {
-        let Some(policy) = policy else {
-            return Ok(());
-        };
+    fn check_policy(&self, policy: &Policy) -> Result<(), Failure> {
         let verdict = policy.evaluate(&self.note);
         if verdict.bad.is_empty() && !verdict.log_signatures.is_empty() {
             return Ok(());

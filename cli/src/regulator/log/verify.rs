@@ -8,30 +8,31 @@ use std::path::{Path, PathBuf};
 
 use tr::tr;
 use wattle_formats::log::tiles::TilePath;
-use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
+use wattle_verdict::earlier::Continuity;
 use wattle_verdict::told::{self, meaning};
 use wattle_verdict::verdict;
 use wattle_verdict::verdict::{Verdict, status_text};
-use wattle_verdict::{brief, page};
+use wattle_verdict::{brief, page, succession};
 use wattle_verify::claim::{Report, Status};
 use wattle_verify::view::is_view;
 use wattle_verify::voters::VoterReport;
 use wattle_verify::witnessed::{self, IndependentCheckpoint, compare};
-use wattle_verify::{Options, recovery, verify_collected};
+use wattle_verify::{Options, verify_collected};
 use wattle_words::shown;
 use wattle_words::terminal::{line, paragraph};
 use wattle_words::text::printable;
 
 use super::args::VerifyArgs;
 use crate::shared::arguments::witness_view::WitnessViewArgs;
+use crate::shared::changes::review;
 use crate::shared::exports::policy::export_policy;
-use crate::shared::exports::verified::{self, finding_text, progress, read_policy, verdict};
+use crate::shared::exports::verified::PolicyFiles;
+use crate::shared::exports::verified::{self, finding_text, progress, read_policy};
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
-use earlier::EarlierCheckpoint;
 
 /// The most files that are listed by name as not covered by the checkpoint.
 const NOT_COVERED_SHOWN_MAX: usize = 20;
@@ -59,22 +60,17 @@ pub(crate) fn run(
     };
 
     let policy_text = folder::read(policy_path)?;
-    let kept = args
-        .earlier
-        .as_deref()
-        .map(EarlierCheckpoint::open)
-        .transpose()?;
-    let discarded = kept
-        .as_ref()
-        .and_then(|it| recovery::discards(&source, &it.note));
-    let earlier = kept.as_ref().filter(|_| discarded.is_none());
-    let earlier = earlier
-        .map(|it| it.checkpoint(&policy, &source))
-        .transpose()?;
+    let kept = args.earlier.as_deref().map(earlier::open).transpose()?;
+    let continuity = match kept.as_ref().zip(args.earlier.as_deref()) {
+        Some((copy, path)) => copy
+            .continuity(&source, &policy)
+            .map_err(|reason| earlier::invalid(path, &reason))?,
+        None => Continuity::default(),
+    };
     let resumed = verified::resume(&mut source, args.resume.as_deref())?;
     let months = verified::months::read(args.resume.as_deref(), resumed.as_ref());
     let options = Options {
-        earlier: earlier.as_ref(),
+        earlier: continuity.checkpoint.as_ref(),
         resumed,
         at: None,
     };
@@ -85,7 +81,7 @@ pub(crate) fn run(
     let mut progress = progress("verified");
     let mut verified = verify_collected(&source, &policy, options, months, month, &mut progress);
     let report = &mut verified.report;
-    if let Some(discarded) = discarded {
+    if let Some(discarded) = continuity.discarded {
         report.discard(discarded);
     }
     let views = if seen.is_empty() {
@@ -102,9 +98,16 @@ pub(crate) fn run(
             shown::argument(args.folder.display()),
             shown::argument(policy_path.display())
         )));
-    if let Some((kept, discarded)) = kept.as_ref().zip(discarded) {
-        found.dropped = kept.discarded_entries(&source, &policy, discarded.restore.size)?;
+    if let Some((kept, discarded)) = kept.zip(continuity.discarded) {
+        match kept.dropped(&source, &policy, &discarded, &mut progress)? {
+            Some(dropped) => found.dropped = dropped,
+            None => review::warn(&tr!(
+                "to list the discarded payments, notes and disputes, set --earlier to the intact \
+                 earlier export"
+            )),
+        }
     }
+    let files = PolicyFiles::new(&args.folder, policy_path, args.resume.as_deref());
     let is_verbose = output.is_verbose();
     output.print(&found.among(&report.claims), |writer| {
         paragraph(writer, &(found.opening_lines(report).join("\n") + "\n"))?;
@@ -115,14 +118,19 @@ pub(crate) fn run(
         } else {
             write_brief(writer, report, &found)?;
         }
-        views.iter().try_for_each(|view| write_view(writer, view))
+        views.iter().try_for_each(|view| write_view(writer, view))?;
+        if report.is_ok() && succession::offer(report).is_some() {
+            paragraph(writer, &tr!("To save the stronger policy, run:"))?;
+            writeln!(writer, "  {}", files.next_policy(report, None))?;
+        }
+        Ok(())
     })?;
     let is_empty = verdict::is_empty_month(report, month);
     if let Some(path) = args.report.as_ref().filter(|_| !is_empty) {
         write_page(path, (report, &found), policy_path, args)?;
     }
     if !report.is_ok() {
-        return Err(verdict(report));
+        return Err(files.failure(report));
     }
     if is_empty {
         return Err(Failure::new(
@@ -282,12 +290,13 @@ fn write_brief(writer: &mut dyn Write, report: &Report, verdict: &Verdict<'_>) -
         line(writer, &tr!("verified starting at entry {}", report.from))?;
     }
     // The findings explain a failure in plain words, and its cause is also why others did not run.
+    // The verdict has explained a doubt about the signatures.
     let has_failed = report.claims.iter().any(|it| it.status == Status::Failed);
     for finding in &report.claims {
         let is_shown = match finding.status {
             Status::Ok => !finding.reason.is_empty(),
             Status::Failed => verdict.findings.is_empty(),
-            _ => !has_failed,
+            _ => !has_failed && report.seal_doubt().is_none(),
         };
         if is_shown {
             paragraph(
@@ -359,10 +368,6 @@ fn write_claims(writer: &mut dyn Write, report: &Report) -> io::Result<()> {
 
 /// Describes the log's current voters, and how many entries the policy still vouches for.
 fn write_voters(writer: &mut dyn Write, voters: &VoterReport) -> io::Result<()> {
-    let list = |nodes: &[NodeId]| {
-        let nodes: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
-        nodes.join(", ")
-    };
     let often = match voters.steps {
         0 => tr!("before these entries"),
         steps => tr!("{steps} times", steps),
@@ -370,9 +375,9 @@ fn write_voters(writer: &mut dyn Write, voters: &VoterReport) -> io::Result<()> 
     line(
         writer,
         &tr!(
-            "\nvoting nodes changed {often}, most recently in entry {0}; current nodes: {1}",
+            "\nthe nodes changed {often}, most recently in entry {0}; voting nodes: {1}",
             voters.since,
-            list(&voters.voters),
+            succession::nodes_text(&voters.voters),
             often
         ),
     )?;
@@ -399,20 +404,7 @@ fn write_voters(writer: &mut dyn Write, voters: &VoterReport) -> io::Result<()> 
                 size
             ),
         ),
-        None if voters.is_rooted => paragraph(
-            writer,
-            &tr!(
-                "no checkpoint has the signatures that your policy requires, but the registrar's \
-                 signed changes lead from the park's genesis to these nodes"
-            ),
-        ),
-        None => line(
-            writer,
-            &tr!(
-                "no checkpoint has the signatures that your policy requires; export from another \
-                 node"
-            ),
-        ),
+        None => Ok(()),
     }
 }
 

@@ -12,10 +12,12 @@ use wattle_formats::hash::Hash;
 use wattle_formats::log::witness::{log_id, origin_of};
 use wattle_formats::log::{Checkpoint, Note, Policy};
 use wattle_verify::recovery::{self, Discarded};
+use wattle_verify::verify;
 use wattle_witness::config::Config;
+use wattle_words::shown;
 use wattle_words::terminal::line;
 
-use crate::shared::exports::policy::successor;
+use crate::shared::exports::verified::PolicyFiles;
 use crate::shared::exports::verified::{self};
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
@@ -29,7 +31,7 @@ struct RecoverySummary {
 }
 
 pub(super) fn run(
-    config: &Path,
+    config_path: &Path,
     export: &Path,
     accepted: Option<Hash>,
     output: &mut Output<'_>,
@@ -38,7 +40,7 @@ pub(super) fn run(
         Failure::of(Exit::Failure, error, "")
             .with_next(tr!("stop the witness, and check its configuration"))
     };
-    let config = Config::load(config).map_err(|error| failed(&error))?;
+    let config = Config::load(config_path).map_err(|error| failed(&error))?;
     let witness = config.witness().map_err(|error| failed(&error))?;
     let source = verified::open(export, [])?;
     let (note, head) = checkpoint(&source)
@@ -61,8 +63,16 @@ pub(super) fn run(
     if let Some(discarded) = &discarded {
         inform!("{}", wattle_verdict::recovery::discarded(discarded));
     }
-    let text = successor(&source, &policy, None, accepted)?.policy;
-    let policy = Policy::from_file(text.as_bytes()).map_err(|error| failed(&error))?;
+    let report = verify(&source, &policy, &mut verified::progress("verified"));
+    let accept = |id| {
+        format!(
+            "    wattle witness recover --config {} --export {} --accept-recovery {id}",
+            shown::path(config_path),
+            shown::path(export)
+        )
+    };
+    let policy = PolicyFiles::new(export, &path, None).successor(&report, accepted, accept)?;
+    let text = policy.to_string();
     witness
         .take_policies(vec![policy])
         .map_err(|error| failed(&error))?;

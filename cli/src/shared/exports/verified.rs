@@ -1,6 +1,7 @@
 //! Verification for every command that reads an export, and the files that it trusts.
 
 pub(crate) mod months;
+mod policy_files;
 pub(crate) mod shortcut;
 pub(crate) mod stocks;
 
@@ -17,7 +18,7 @@ use wattle_formats::export::Source;
 use wattle_formats::export::{CHECKPOINT_BYTES_MAX, Progress, checkpoint, is_cut};
 use wattle_formats::log::policy::Policy;
 use wattle_region::archive::Files;
-use wattle_verdict::verdict::{has_new_voters, status_text};
+use wattle_verdict::verdict::status_text;
 use wattle_verify::claim::{Claim, Finding, Report, Status};
 use wattle_verify::resume::{self, Reading, Resumed};
 use wattle_verify::{Options, Verified, content, verify_collected};
@@ -25,6 +26,8 @@ use wattle_words::language::translated;
 
 use crate::shared::files::folder;
 use crate::shared::terminal::failure::{Exit, Failure};
+
+pub(crate) use policy_files::PolicyFiles;
 
 /// Bytes read at once.
 const PIECE_BYTES: usize = 64 * 1024;
@@ -270,6 +273,11 @@ pub(crate) fn keep_state(path: &Path, verified: &mut Verified) -> Result<(), Fai
 
 /// The failure for a report that did not pass.
 pub(crate) fn verdict(report: &Report) -> Failure {
+    PolicyFiles::placeholders().failure(report)
+}
+
+/// The same, where a new policy would not help.
+fn failed_checks(report: &Report) -> Failure {
     if let Some(discarded) = report.discarded {
         return self::discarded_entries_failure(discarded.restore.size, discarded.seen).with_next(
             tr!(
@@ -298,19 +306,10 @@ pub(crate) fn verdict(report: &Report) -> Failure {
         failed.join(", "),
         unchecked
     );
-    let next = if has_new_voters(report)
-        || wattle_verdict::recovery::awaits_acceptance(report).is_some()
-    {
-        tr!(
-            "the voting nodes have changed, so update your policy: wattle log next-policy EXPORT \
-             --policy FILE --out NEW-FILE"
-        )
-    } else {
-        tr!(
-            "keep this export unchanged, download one from another node, and compare them: wattle \
-             log compare EXPORT OTHER-EXPORT --policy FILE"
-        )
-    };
+    let next = tr!(
+        "keep this export unchanged, download one from another node, and compare them: wattle \
+         log compare EXPORT OTHER-EXPORT --policy FILE"
+    );
     let mut failure = Failure::new(Exit::Verification, what, next);
     if let (Failure::Described(told), Some(first)) = (&mut failure, of(Status::Failed).next()) {
         told.chain

@@ -102,7 +102,7 @@ pub(super) fn run(
 fn write(writer: &mut dyn Write, view: &ViewReport, found: &ViewResult<'_>) -> io::Result<()> {
     let integrity = if view.holds() {
         tr!("yes, but only this participant's entries were checked")
-    } else if view.needs_other_policy() {
+    } else if view.report.seal_doubt().is_some() {
         tr!("cannot tell")
     } else {
         tr!("NO")
@@ -114,7 +114,7 @@ fn write(writer: &mut dyn Write, view: &ViewReport, found: &ViewResult<'_>) -> i
     paragraph(writer, &(answers.join("\n") + "\n"))?;
 
     write_claims(writer, &view.report)?;
-    if view.needs_other_policy() {
+    if view.report.seal_doubt().is_some() {
         return Ok(());
     }
     let Some(participant) = found.participant.filter(|_| view.holds()) else {
