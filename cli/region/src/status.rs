@@ -224,7 +224,9 @@ impl Condition {
                 file
             ),
             Self::Unsigned => {
-                tr!("The checkpoint does not have the signatures that the pinned policy requires.")
+                tr!(
+                    "The checkpoint lacks signatures that your policy or the ledger's own quorum requires."
+                )
             }
             Self::OtherLedger => {
                 tr!("The source has a different ledger than the pinned policy. Check the roster.")
@@ -322,7 +324,7 @@ impl SourceReport {
         Some(match self.state {
             SourceState::Consistent | SourceState::Signed | SourceState::Unreachable => detail?,
             SourceState::Lagging => tr!("has only {0} entries", self.size.unwrap_or(0)),
-            SourceState::Unsigned => tr!("does not satisfy the policy"),
+            SourceState::Unsigned => detail.unwrap_or_else(|| tr!("does not satisfy the policy")),
             SourceState::OtherLedger => tr!("has a different ledger"),
             SourceState::Superseded => tr!("has a superseded history or policy"),
             SourceState::Damaged => tr!(

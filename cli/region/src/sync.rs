@@ -84,8 +84,13 @@ impl Head {
     }
 
     /// The note without signatures by unknown keys, which `wattle verify` rejects in an export.
-    fn note_for(&self, policy: &Policy) -> String {
-        let unknown = policy.evaluate(&self.note).unknown;
+    /// It needs those of the ledger's `own` voters, even if the policy does not name them.
+    fn note_for(&self, policy: &Policy, own: Option<&Policy>) -> String {
+        let mut unknown = policy.evaluate(&self.note).unknown;
+        if let Some(verdict) = own.map(|own| own.evaluate(&self.note)) {
+            unknown.retain(|line| verdict.unknown.contains(line));
+        }
+
         let mut note = self.checkpoint.to_note();
         for line in self
             .note

@@ -12,6 +12,8 @@ use tr::tr;
 use wattle_client::durable;
 use wattle_formats::export::{self, Source as _, tile_bytes};
 use wattle_formats::log::{Policy, TilePath};
+use wattle_verify::directory::Directory;
+use wattle_verify::recovery::Lineage;
 
 /// What [`extract`] wrote.
 #[derive(Debug, Default, Serialize)]
@@ -65,10 +67,15 @@ pub fn extract(store: &Store, park: &str, out: &Path) -> Result<Extracted, Error
             &directory.with_extension("policy"),
             policy.to_string().as_bytes(),
         )?;
-        write(
-            &directory.join("checkpoint"),
-            head.note_for(&policy).as_bytes(),
-        )?;
+
+        // The voters are read from the export, which needs a checkpoint for that.
+        let checkpoint = directory.join("checkpoint");
+        write(&checkpoint, head.note.to_string().as_bytes())?;
+        if !policy.evaluate(&head.note).unknown.is_empty() {
+            let lineage = Lineage::read(&Directory::new(&directory)).ok();
+            let own = lineage.and_then(|lineage| lineage.policy());
+            write(&checkpoint, head.note_for(&policy, own.as_ref()).as_bytes())?;
+        }
         extracted.exports.push(directory);
     }
     if extracted.exports.is_empty() && extracted.evidence.is_empty() {

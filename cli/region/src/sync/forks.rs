@@ -49,7 +49,11 @@ impl Job<'_> {
             .filter(|it| matches!(it.state, SourceState::Signed | SourceState::Damaged));
         let mut offered: Vec<_> = places.collect();
         // A witness's note has a signature that an export's policy may not know.
-        offered.sort_by_key(|place| !place.has_entries());
+        // Of the others, the one with most signatures is the likeliest to have the ledger's quorum.
+        offered.sort_by_key(|place| {
+            let signatures = place.head.as_ref().map(|head| head.note.signatures().len());
+            (!place.has_entries(), Reverse(signatures))
+        });
         let offered = offered
             .iter()
             .filter_map(|it| it.head.clone())

@@ -10,14 +10,17 @@ use crate::collect::Collector;
 use crate::collect::figures::IMPORTS;
 use crate::limits::STEP_BYTES_MAX;
 use crate::manifest::{Object, Segment};
-use crate::status::Condition;
+use crate::status::{Condition, SourceState};
 use std::io::{self, Read as _, Write as _};
 use std::time::Instant;
 use wattle_formats::export::Progress;
+use wattle_formats::genesis;
 use wattle_formats::hex;
 use wattle_formats::log::tiles::TileKind;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_state::snapshot::Restoring;
+use wattle_verdict::succession;
+use wattle_verify::voters::Obstacle;
 
 /// Why a replay ended early.
 pub(super) enum Stop {
@@ -65,6 +68,10 @@ impl Job<'_> {
             }
             match self.follow(&head) {
                 Ok(()) => {}
+                Err(Stop::Park(Condition::Unsigned)) => {
+                    self.mark_unsealed(&head);
+                    continue;
+                }
                 Err(Stop::Park(condition)) => self.found.push(condition),
                 Err(Stop::Regulator(error)) => return Err(error),
                 Err(Stop::Unavailable(file)) => {
@@ -89,6 +96,15 @@ impl Job<'_> {
         }
     }
 
+    /// Marks the sources of a checkpoint without the ledger's own quorum. An older one may have it.
+    fn mark_unsealed(&mut self, head: &Head) {
+        let places = self.tiles.places.iter_mut();
+        for place in places.filter(|place| place.tip() == Some(head.tip())) {
+            place.state = SourceState::Unsigned;
+            place.detail = Some(succession::cause(Obstacle::Unsealed));
+        }
+    }
+
     fn follow(&mut self, head: &Head) -> Result<(), Stop> {
         // `compare_heads` has reported a conflict, unless the tiles were unavailable then.
         if let Some(verified) = self.largest_verified_tip()
@@ -109,7 +125,12 @@ impl Job<'_> {
                 Ok(ledger) => ledger,
                 Err(condition) => return Err(self.reject(&step, head, condition)?),
             };
-            step.feed(&mut collector);
+            let own = genesis::policy(ledger.genesis(), &ledger.members().voters());
+            if step.end.size() == head.size() && !head.satisfies(&own) {
+                return Err(Stop::Park(Condition::Unsigned));
+            }
+
+            step.each_entry(|index, leaf, entry| collector.entry(index, leaf, entry));
             self.store(&step, &mut ledger, collector)?;
             self.ledger = Some(ledger);
             if step.end.size() == head.size() {

@@ -2,7 +2,6 @@
 
 use super::Head;
 use super::tiles::{TileMap, Tiles, Unavailable, WIDTH};
-use crate::collect::Collector;
 use crate::status::Condition;
 use std::io;
 use std::time::Instant;
@@ -109,7 +108,7 @@ impl Step {
     }
 
     /// Passes the verified entries on.
-    pub(super) fn feed(&self, collector: &mut Collector) {
+    pub(super) fn each_entry(&self, mut take: impl FnMut(u64, &[u8], &Entry)) {
         for (path, bundle) in self
             .files
             .iter()
@@ -122,7 +121,7 @@ impl Step {
                 .zip(leaves)
                 .filter(|(index, _)| *index >= self.from)
             {
-                collector.entry(
+                take(
                     index,
                     leaf,
                     &Entry::decode(leaf).expect("the entry was verified"),

@@ -10,11 +10,11 @@ use crate::status::{Condition, SourceState};
 use std::collections::BTreeMap;
 use std::time::Instant;
 use tr::tr;
-use wattle_formats::genesis;
 use wattle_formats::hash::sha256;
 use wattle_formats::log::Policy;
 use wattle_state::ledger::Ledger;
-use wattle_verify::voters::{with_witnesses, witnesses_of};
+use wattle_verdict::succession;
+use wattle_verify::voters::{Obstacle, PinnedEntries, Succession, VoterHistory, accepts_nodes};
 
 impl Job<'_> {
     pub(super) fn examine_unknown_signers(&mut self) -> Result<(), Error> {
@@ -26,21 +26,11 @@ impl Job<'_> {
                 continue;
             };
             let verdict = self.policy.evaluate(&head.note);
-            let witnesses = witnesses_of(&self.policy, &self.manifest().origin);
-            let is_witness = |name: &str| {
-                self.policy
-                    .witnesses()
-                    .iter()
-                    .any(|it| it.name == name && witnesses.contains(&it.key))
-            };
-            if !verdict.bad.is_empty() {
+            if !verdict.bad.is_empty() || verdict.satisfied {
                 continue;
             }
             if verdict.unknown.is_empty()
-                && !verdict.log_signatures.is_empty()
-                && self
-                    .policy
-                    .is_quorum(|name| verdict.cosigned.contains_key(name) || is_witness(name))
+                && accepts_nodes(&self.policy, &self.manifest().origin, &verdict)
             {
                 let place = &mut self.tiles.places[index];
                 place.state = SourceState::Unreachable;
@@ -95,7 +85,7 @@ impl Job<'_> {
     fn probe(&mut self, head: &Head, needs_restore: bool) -> Result<(), Error> {
         self.save_progress()?;
         match self.dry_run(head) {
-            Ok(ledger) => self.propose(head, &ledger, needs_restore),
+            Ok((ledger, history)) => self.propose(head, &ledger, &history, needs_restore),
             Err(Stop::Regulator(error)) => return Err(error),
             Err(Stop::Park(Condition::Rejected { .. })) => {}
             Err(Stop::Park(condition)) => self.found.push(condition),
@@ -105,7 +95,7 @@ impl Job<'_> {
         Ok(())
     }
 
-    fn dry_run(&mut self, head: &Head) -> Result<Ledger, Stop> {
+    fn dry_run(&mut self, head: &Head) -> Result<(Ledger, VoterHistory), Stop> {
         let mut ledger = None;
         if let Some(verified) = self
             .largest_verified_tip()
@@ -118,12 +108,16 @@ impl Job<'_> {
             self.load()?;
             ledger = self.ledger.take();
         }
+        let mut history = VoterHistory::default();
+        ledger.iter().for_each(|ledger| history.skip_to(ledger));
+
         loop {
             let began = Instant::now();
             let step = self.fetch(head, ledger.as_ref().map_or(0, Ledger::size))?;
             let next = self.verify(&step, ledger, head).map_err(Stop::Park)?;
+            step.each_entry(|index, _, entry| history.take(index, entry));
             if next.size() == head.size() {
-                return Ok(next);
+                return Ok((next, history));
             }
             if self.is_spent(began) {
                 return Err(Stop::Park(Condition::ChangeUnchecked));
@@ -132,15 +126,54 @@ impl Job<'_> {
         }
     }
 
-    /// Asks for approval, if the ledger's own voters sealed `head`.
-    fn propose(&mut self, head: &Head, ledger: &Ledger, needs_restore: bool) {
-        let own = genesis::policy(ledger.genesis(), &ledger.members().voters());
-        let witnesses = witnesses_of(&self.policy, &self.manifest().origin);
-        let policy = if head.satisfies(&self.policy) {
-            Ok(self.policy.to_string())
-        } else {
-            with_witnesses(&own.to_string(), &witnesses)
+    /// Applies the rule of `wattle log next-policy`. The stored state takes the place of a resume
+    /// file.
+    fn succession(
+        &mut self,
+        head: &Head,
+        ledger: &Ledger,
+        history: &VoterHistory,
+    ) -> Result<Succession, Obstacle> {
+        let last = self.manifest().head.as_deref().and_then(Head::parse);
+        let signed = last.iter().chain([head]);
+        let signed = signed.filter(|signed| signed.satisfies(&self.policy));
+        let kept = signed.filter(|signed| self.tiles.contains(head.tip(), signed.tip()));
+        let vouched = kept.map(Head::size).max();
+
+        let pinned = PinnedEntries::of(&self.policy, |size, root| {
+            let is_verified =
+                |last: &Head| last.size() >= size && self.tiles.contains(head.tip(), last.tip());
+            last.as_ref().is_some_and(is_verified) || self.tiles.contains(head.tip(), (size, root))
+        });
+        Succession::of(&self.policy, &head.note, ledger, history, vouched, pinned)
+    }
+
+    /// Adds a remark to the report of each source that offers `head`.
+    fn remark(&mut self, head: &Head, text: &str) {
+        let places = self.tiles.places.iter_mut();
+        for place in places.filter(|place| place.tip() == Some(head.tip())) {
+            place.detail = Some(text.to_owned());
+        }
+    }
+
+    /// Asks for approval, if trust can move to the voters that sealed `head`.
+    fn propose(
+        &mut self,
+        head: &Head,
+        ledger: &Ledger,
+        history: &VoterHistory,
+        needs_restore: bool,
+    ) {
+        let offer = match self.succession(head, ledger, history) {
+            Ok(offer) => offer,
+            Err(obstacle) => return self.remark(head, &succession::cause(obstacle)),
         };
+        let last_restore = offer.restores.last().map(|restore| restore.id);
+        let policy = match offer.policy(last_restore) {
+            Ok(next) if !head.satisfies(&self.policy) => next.to_string(),
+            _ => self.policy.to_string(),
+        };
+
         let mut choice = self.choice(head);
         let verified = self.largest_verified_tip();
         let restores = ledger.state().registry.recovery().restores();
@@ -158,9 +191,10 @@ impl Job<'_> {
                 choice.keeps_verified && !needs_restore && ledger.members().membership().since > 0
             }
         };
-        let (Ok(policy), true) = (policy, is_explained && head.satisfies(&own)) else {
+        if !is_explained {
             return;
-        };
+        }
+
         choice.id = new
             .last()
             .map_or(sha256(&[policy.as_bytes()]), |(record, _)| record.id);
@@ -170,6 +204,12 @@ impl Job<'_> {
                 .map(|(_, restore)| Condition::Restored { size: restore.size }),
         );
         self.found.push(Condition::NewVoters);
+        let mut remarks = succession::changes(&offer);
+        remarks.extend(last_restore.map(|_| succession::loss(&offer)));
+        if !remarks.is_empty() {
+            self.remark(head, &remarks.join(" "));
+        }
+
         let manifest = &mut self.transaction.manifest;
         manifest
             .conditions
