@@ -9,6 +9,7 @@ use wattle_client::outbox::Discarded;
 use wattle_client::{Client, Outbox};
 use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::keys::SigningKey;
+use wattle_formats::recovery::Operation;
 use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
@@ -94,7 +95,7 @@ pub(crate) fn run(park: &Park<'_>, dismiss: bool) -> Result<ReplaySummary, Failu
                 park.send_waiting(key)?;
                 unlisted.retain(|other| *other != key.public());
             }
-            queue = replay.without_withdrawn_approvals()?;
+            queue = replay.without_obsolete()?;
             queue.retain(|it| !tried.contains(&it.event.hash()));
             queue.reverse();
         }
@@ -178,10 +179,18 @@ impl Replay<'_> {
         self.locked = months.find(|month| month.state == MonthState::Locked);
     }
 
-    /// The list, less each approval that was withdrawn again. Its figures were never final.
-    fn without_withdrawn_approvals(&self) -> Result<Vec<Discarded>, Failure> {
+    /// The list, less each approval that was withdrawn again. Its figures were never final. The end
+    /// of an earlier restore is dismissed too, because that restore is discarded with it.
+    fn without_obsolete(&self) -> Result<Vec<Discarded>, Failure> {
         let mut all: Vec<Discarded> = Vec::new();
         for next in self.outbox.discarded()? {
+            if let Action::Recovery(request) = &next.event.body().action
+                && request.operation == Operation::Finish
+            {
+                self.outbox.dismiss(&next)?;
+                continue;
+            }
+
             let approval = match next.event.body().action {
                 Action::WithdrawApproval { month } => all
                     .iter()
