@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """full_verify.py EXPORT POLICY [--json]: verifies a park's whole ledger, claim by claim.
 
-Written from docs/reference/formats.md and docs/reference/rules.md alone. Exit status: 0 every claim holds, 5 one does not, 3 none fails but one could
+Written from docs/reference/formats.md and docs/reference/rules.md alone. Exit status: 0 every claim holds, 5 one does not or the signatures do not suffice, 3 none fails but one could
 not be checked, because the log uses a rule that this verifier does not know; 2 the call is wrong.
 """
 
@@ -34,7 +34,8 @@ def main():
             entry = "" if claim["entry"] is None else "entry %d: " % claim["entry"]
             print("%-11s %-18s %s%s" % (claim["status"], claim["claim"], entry, claim["reason"]))
     found = {claim["status"] for claim in claims if claim["claim"] != "history"}
-    return 5 if "FAILED" in found else 0 if found == {"ok"} else 3
+    is_signed = all(claim["status"] == "ok" for claim in claims if claim["claim"] in ("log signatures", "quorum"))
+    return 5 if "FAILED" in found or not is_signed else 0 if found == {"ok"} else 3
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ import sys
 from wattle_verify import c2sp
 from wattle_verify import formats as f
 from wattle_verify.authors import check_authors
-from wattle_verify.claims import Report, check_signatures
+from wattle_verify.claims import Report, check_own_quorum, check_signatures
 from wattle_verify.codec import Malformed, decode, decode_start
 from wattle_verify.replay import Stop, decode_leaves, read_genesis
 from wattle_verify.view import PART_LIMIT, Owners, divide, is_his, read_records
@@ -132,6 +132,9 @@ def verify(folder, policy, report):
         entries[index] = decode_leaves([leaf], index)[0]
     park, genesis, _ = read_genesis([records[0][1]], entries[:1], checkpoint.origin)
     owners = Owners([entries[index] for index, _ in records], park, genesis)
+    need(participant in owners.participants, "the participant is not registered")
+    voters = [node for node in owners.nodes.values() if node.id in owners.voters]
+    check_own_quorum(note, checkpoint.origin, voters, policy, report)
     for index, _ in records:
         need(is_his(owners.of_leaf(*entries[index]), participant), "the leaf is somebody else's", index)
 
@@ -177,7 +180,9 @@ def main():
         report.fail("form", None, str(error))
     for claim, (entry, reason) in report.failed.items():
         print("FAILED %s %s%s" % (claim, "" if entry is None else "entry %d: " % entry, reason))
-    if report.failed:
+    for claim, reason in report.unknown.items():
+        print("not checked %s: %s" % (claim, reason))
+    if report.failed or report.unknown:
         return 5
     print("ok: participant %d. His keys' events, of which he knows whether there are more:" % participant)
     for key, sequence in sorted(own.items()):

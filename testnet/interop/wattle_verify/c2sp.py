@@ -42,6 +42,11 @@ def key_id(name, data):
     return sha256(name.encode() + b"\n" + data).digest()[:4]
 
 
+def own_key(name: str, data: bytes) -> Key:
+    """The key of one of a park's nodes: `data` is its type and its bytes."""
+    return Key(name, key_id(name, data), data[:1], data[1:])
+
+
 def parse_key(text):
     """A verifier key: name+id+base64 of type and public key."""
     parts = text.split("+", 2)

@@ -1,5 +1,8 @@
 """An export, claim by claim. README.md says what each claim means."""
 
+import re
+from typing import Any
+
 from . import c2sp
 from . import formats as f
 from .authors import Keys, check_authors
@@ -42,6 +45,12 @@ class Report:
         kept = self.failed.get(claim)
         if kept is None or (kept[0] is not None and entry is not None and entry < kept[0]):
             self.failed[claim] = (entry, reason)
+
+    def doubt(self, claim: str, reason: str) -> None:
+        """A claim about the checkpoint's signatures neither holds nor shows a forgery."""
+        self.failed.pop(claim, None)
+        self.checked.discard(claim)
+        self.unknown[claim] = reason
 
     def pass_over(self, claims, entry, rule):
         """Claims that cannot be looked at any further, because of a rule that is not known here."""
@@ -126,6 +135,38 @@ def check_signatures(note, checkpoint, policy, report):
         report.fail("quorum", None, "%d nodes cosigned, too few for the policy" % len(signed))
 
 
+def check_own_quorum(note: Any, origin: str, voters: list[Any], policy: Any, report: Report) -> None:
+    """A checkpoint needs the quorum of the ledger's last voters, as well as the policy's."""
+    logs = [c2sp.own_key(origin, b"\1" + node.log) for node in voters]
+    cosigners = [c2sp.own_key(f"{origin}/node/{node.id}", b"\4" + node.cosigner) for node in voters]
+    signed = [c2sp.verdict(note, key) for key in logs]
+    cosigned = [c2sp.verdict(note, key) for key in cosigners]
+    is_sealed = (
+        False not in signed + cosigned
+        and True in signed
+        and cosigned.count(True) > 2 * len(voters) // 3
+    )
+
+    failed = {"log signatures", "quorum"} & set(report.failed)
+    if not failed and not is_sealed:
+        report.doubt("quorum", "too few of the ledger's own voting nodes signed the checkpoint")
+    elif is_sealed and set(logs) != set(policy.logs):
+        _excuse(note, origin, policy, report)
+
+
+def _excuse(note: Any, origin: str, policy: Any, report: Report) -> None:
+    """Withdraws the failures that a policy for other nodes of the same park explains."""
+    logs = [c2sp.verdict(note, key) for key in policy.logs if key.name == origin]
+    verdicts = {name: c2sp.verdict(note, key) for name, key in policy.witnesses.items()}
+    of_park = {name for name, key in policy.witnesses.items() if key.name.startswith(f"{origin}/node/")}
+    counted = {name for name, verdict in verdicts.items() if verdict or name not in of_park}
+    has_nodes = True in logs and c2sp.quorum_holds(policy, policy.quorum, counted)
+
+    if logs and of_park and False not in [*logs, *verdicts.values()] and not has_nodes:
+        for claim in {"log signatures", "quorum"} & set(report.failed):
+            report.doubt(claim, "the policy names other voting nodes than those that signed")
+
+
 def _check_signers(note, checkpoint, policy, ledger, report):
     """Every signature line is by a key that the policy or the genesis names, or of who votes at the end."""
     known = {(key.name, key.id) for key in policy.logs + list(policy.witnesses.values())}
@@ -136,6 +177,9 @@ def _check_signers(note, checkpoint, policy, ledger, report):
     for name, key_id, _ in note.signatures:
         if (name, key_id) not in known:
             report.fail("form", None, "a signature line of %s is by a key that nobody knows" % name)
+    if not report.unknown:
+        voters = [node for node in ledger.signers() if node.id in ledger.membership().voters]
+        check_own_quorum(note, checkpoint.origin, voters, policy, report)
 
 
 def _verify_cut(folder, note, checkpoint, policy, report):
@@ -143,6 +187,9 @@ def _verify_cut(folder, note, checkpoint, policy, report):
     history = {"claim": "history", "status": "not checked", "entry": None}
     history["reason"] = "what comes before the first entry is only what the quorum signed"
     if "log signatures" in report.failed or "quorum" in report.failed:
+        others = {name for name, _, _ in note.signatures} - {key.name for key in policy.witnesses.values()}
+        if any(re.fullmatch(re.escape(checkpoint.origin) + "/node/[0-9]+", name) for name in others):
+            _excuse(note, checkpoint.origin, policy, report)
         return [*report.rows(), history]
     try:
         snapshot = read_snapshot(folder)

@@ -77,14 +77,27 @@ class Owners:
         self.owners = {}  # point -> participant
         self.registered = {}  # meter -> from and point of its registration
         self.measured = {}  # meter -> {from: point} of its assignments
+        self.participants = set()
+        self.nodes = {node.id: node for node in genesis.nodes}
+        self.voters = list(self.nodes)
         for kind, fields in entries:
             if kind == f.EVENT_LEAF and 0 in fields[1]:
                 event = decode(f.EVENT, fields[0][:-64])
                 for action in f.accepted(event.action, fields[1]):
                     self._apply(event.author, *action)
+            elif kind == f.VOTERS_LEAF:
+                self.voters = fields[1]
+            elif kind == f.RECOVERY_LEAF and fields.operation[0] == f.RESTORE:
+                restored = {node.id: node for node in fields.operation[1].voters}
+                self.nodes.update(restored)
+                self.voters = list(restored)
 
     def _apply(self, author, number, action):
-        if number == f.ADD_KEY:
+        if number == f.REGISTER_PARTICIPANT:
+            self.participants.add(action[0])
+        elif number == f.REGISTER_NODE:
+            self.nodes[action.id] = action
+        elif number == f.ADD_KEY:
             self.roles[action[0]] = action[1]
         elif number in (f.REGISTER_METER, f.REGISTER_BOUNDARY_METER):
             self.roles[action.key] = (f.METER_ROLE, action.id)
