@@ -14,13 +14,14 @@ const start = /** @type {HTMLButtonElement} */ (part("start"));
 const exportInput = /** @type {HTMLInputElement} */ (part("export"));
 const zipInput = /** @type {HTMLInputElement} */ (part("zip"));
 const policyInput = /** @type {HTMLInputElement} */ (part("policy"));
+const earlierInput = /** @type {HTMLInputElement} */ (part("earlier"));
 const markupInput = /** @type {HTMLInputElement} */ (part("markup"));
 const weightedInput = /** @type {HTMLInputElement} */ (part("weighted"));
 
 /** @typedef {{name: string, files: Map<string, File>, zip?: File}} Export */
 /**
  * What a verdict belongs to. The policy is chosen separately and never taken from the export.
- * @type {{copy?: Export, policy?: File}}
+ * @type {{copy?: Export, policy?: File, earlier?: File}}
  */
 let selection = {};
 /** @type {Worker | undefined} */
@@ -42,12 +43,13 @@ function message(id, ...values) {
 function select(change) {
   selection = { ...selection, ...change };
   reset();
-  const { copy, policy } = selection;
+  const { copy, policy, earlier } = selection;
   const names = [
     copy?.zip
       ? message("zip", copy.name, (copy.zip.size / 1e6).toFixed(1))
       : copy && message("export", copy.name, copy.files.size),
     policy && message("policy", policy.name),
+    earlier && message("earlier", earlier.name),
   ];
   chosen.textContent = names.filter(Boolean).join(" ");
 }
@@ -121,9 +123,10 @@ exportInput.addEventListener("change", () => {
   select({ copy: all.length > 0 ? { name, files } : undefined });
 });
 policyInput.addEventListener("change", () => select({ policy: policyInput.files?.[0] }));
+earlierInput.addEventListener("change", () => select({ earlier: earlierInput.files?.[0] }));
 for (const input of [markupInput, weightedInput]) input.addEventListener("input", reset);
 // Choosing the same path again fires no event, although its content may have changed.
-for (const input of [zipInput, exportInput, policyInput]) {
+for (const input of [zipInput, exportInput, policyInput, earlierInput]) {
   input.addEventListener("click", () => {
     input.value = "";
     input.dispatchEvent(new Event("change"));
@@ -165,8 +168,41 @@ function working(isWorking) {
   start.disabled = isWorking || !(copy?.zip || copy?.files.size) || !policy;
 }
 
+/** Asks for the next policy when the form that offers it is submitted. */
+function offerPolicy() {
+  const typed = shown.querySelector("input");
+  typed?.addEventListener("input", () => typed.setCustomValidity(""));
+  document.getElementById("succession")?.addEventListener("submit", (event) => {
+    event.preventDefault();
+    worker?.postMessage({ consent: typed?.value ?? "" });
+  });
+}
+
 /**
- * @param {{progress?: number, report?: string, page?: string, address?: string, failed?: string}} reply
+ * Downloads the next policy, and verifies the export under it.
+ * @param {string} text The policy, which is empty after a wrong ID.
+ */
+function adoptPolicy(text) {
+  const typed = shown.querySelector("input");
+  if (!text) {
+    typed?.setCustomValidity(typed.dataset.wrong ?? "");
+    typed?.reportValidity();
+    return;
+  }
+
+  // Without this type, browsers add ".txt" to the name.
+  const name = part("succession").dataset.name ?? "";
+  const policy = new File([text], name, { type: "application/octet-stream" });
+  const href = URL.createObjectURL(policy);
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+
+  policyInput.value = "";
+  select({ policy });
+  verify();
+}
+
+/**
+ * @param {{progress?: number, report?: string, policy?: string, page?: string, address?: string, failed?: string}} reply
  * @param {number} since
  */
 function receive(reply, since) {
@@ -175,6 +211,8 @@ function receive(reply, since) {
     part("left").textContent = left(since, reply.progress);
   } else if (reply.report !== undefined) {
     open(URL.createObjectURL(new Blob([reply.report], { type: "text/html" })));
+  } else if (reply.policy !== undefined) {
+    adoptPolicy(reply.policy);
   } else if (reply.page !== undefined) {
     address = reply.address ?? "";
     working(address !== location.hash.slice(1));
@@ -189,6 +227,7 @@ function receive(reply, since) {
     });
     const report = document.getElementById("report");
     report?.addEventListener("click", () => worker?.postMessage({ report: true, address }));
+    offerPolicy();
   } else {
     reset();
     const banner = Object.assign(document.createElement("p"), { className: "verdict" });
@@ -198,7 +237,7 @@ function receive(reply, since) {
 }
 
 async function verify() {
-  const { copy, policy } = selection;
+  const { copy, policy, earlier } = selection;
   if (!copy || !policy) return;
   if (!markupInput.validity.valid) {
     markupInput.closest("details")?.setAttribute("open", "");
@@ -222,13 +261,14 @@ async function verify() {
       now: `${new Date().toISOString().slice(0, 16).replace("T", " ")} UTC`,
       names: [copy.name, policy.name],
       zip: copy.zip?.size,
+      earlier: earlier && { name: earlier.name, size: earlier.size },
       limit: {
         markup_bp: Math.round(100 * markupInput.valueAsNumber),
         is_weighted: weightedInput.checked,
       },
     });
     const given = await new Blob([settings, "\n", policy]).arrayBuffer();
-    own.postMessage({ program: await program(), files: copy.files, zip: copy.zip, given });
+    own.postMessage({ program: await program(), files: copy.files, zip: copy.zip, earlier, given });
   } catch (error) {
     deliver({ failed: String(error) });
   }

@@ -8,6 +8,7 @@
  * @property {() => number} verify
  * @property {() => number} page
  * @property {() => number} report
+ * @property {() => number} next_policy
  */
 
 /** @type {Verifier} */
@@ -16,6 +17,8 @@ let verifier;
 let files = new Map();
 /** @type {Blob} */
 let zip = new Blob();
+/** @type {Blob} */
+let earlier = new Blob();
 const reader = new FileReaderSync();
 
 /** @param {Uint8Array} bytes */
@@ -51,9 +54,9 @@ const page = {
     give(new Uint8Array(reader.readAsArrayBuffer(file)));
     return file.size;
   },
-  /** @param {bigint} offset @param {number} length */
-  slice(offset, length) {
-    const part = zip.slice(Number(offset), Number(offset) + length);
+  /** @param {number} isEarlier @param {bigint} offset @param {number} length */
+  slice(isEarlier, offset, length) {
+    const part = (isEarlier ? earlier : zip).slice(Number(offset), Number(offset) + length);
     give(new Uint8Array(reader.readAsArrayBuffer(part)));
   },
   /** @param {number} length */
@@ -68,9 +71,11 @@ const page = {
  * @property {BufferSource} [program] the verifier
  * @property {Map<string, File>} [files] the export by its paths
  * @property {File} [zip] or the export as one file
+ * @property {File} [earlier] an earlier export or its checkpoint
  * @property {ArrayBuffer} [given] one line of settings as JSON, then the policy's bytes
  * @property {string} [address] a page that is asked for
  * @property {boolean} [report] its printable version is asked for
+ * @property {string} [consent] the next policy is asked for, with the ID of a restore if it needs one
  */
 
 /** @param {Work} data */
@@ -79,10 +84,14 @@ async function work(data) {
     if (data.program && data.files && data.given) {
       files = data.files;
       zip = data.zip ?? zip;
+      earlier = data.earlier ?? earlier;
       const { instance } = await WebAssembly.instantiate(data.program, { page });
       verifier = /** @type {any} */ (instance.exports);
       give(new Uint8Array(data.given));
       postMessage({ page: answer(verifier.verify()) });
+    } else if (data.consent !== undefined) {
+      giveText(data.consent);
+      postMessage({ policy: answer(verifier.next_policy()) });
     } else if (data.report) {
       giveText(data.address ?? "");
       postMessage({ report: answer(verifier.report()) });

@@ -11,9 +11,11 @@ use std::io::{self, Read, Seek, SeekFrom};
 
 use wattle_archive::Archive;
 use wattle_formats::books::ResaleLimit;
-use wattle_formats::export::{Progress, Source};
+use wattle_formats::export::{CHECKPOINT_BYTES_MAX, Progress, Source};
+use wattle_verdict::earlier::EarlierCopy;
 use wattle_words::language::{Language, install};
 
+use crate::inspection::trust::unusable_earlier;
 use crate::{Inspection, enable_translation};
 
 #[link(wasm_import_module = "page")]
@@ -23,8 +25,9 @@ unsafe extern "C" {
     safe fn read(path: *const u8, path_len: usize, bytes_max: usize) -> i32;
     /// Writes all file paths into the buffer, one per line, and returns the text's length.
     safe fn list() -> i32;
-    /// Writes up to `len` bytes of the ZIP file into the buffer, starting at `offset`.
-    safe fn slice(offset: u64, len: usize);
+    /// Writes up to `len` bytes of the export's ZIP file, or of the earlier one, into the buffer,
+    /// starting at `offset`.
+    safe fn slice(is_earlier: bool, offset: u64, len: usize);
     /// Tells the page that there is no verdict. The output buffer holds the reason.
     safe fn reject(len: usize);
     /// Reports progress, in thousandths.
@@ -89,15 +92,26 @@ impl Source for DroppedFiles {
     }
 }
 
-/// The chosen ZIP file, which stays on disk.
+/// A chosen file, which stays on disk.
 struct Zip {
+    is_earlier: bool,
     size: u64,
     position: u64,
 }
 
+impl Zip {
+    fn new(is_earlier: bool, size: u64) -> Zip {
+        Zip {
+            is_earlier,
+            size,
+            position: 0,
+        }
+    }
+}
+
 impl Read for Zip {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        slice(self.position.min(self.size), buffer.len());
+        slice(self.is_earlier, self.position.min(self.size), buffer.len());
         let count = take_input().as_slice().read(buffer)?;
         self.position += count as u64;
         Ok(count)
@@ -131,8 +145,29 @@ struct Settings {
     names: [String; 2],
     /// The size of the ZIP file, unless a directory was chosen.
     zip: Option<u64>,
+    earlier: Option<EarlierFile>,
     #[serde(default)]
     limit: ResaleLimit,
+}
+
+/// The third file: an export as a ZIP file, or only its `checkpoint`.
+#[derive(serde::Deserialize)]
+struct EarlierFile {
+    name: String,
+    size: u64,
+}
+
+impl EarlierFile {
+    fn open(&self) -> Result<EarlierCopy, String> {
+        slice(true, 0, CHECKPOINT_BYTES_MAX);
+        let start = take_input();
+        if !start.starts_with(b"PK") {
+            return EarlierCopy::of_checkpoint(&start);
+        }
+
+        let archive = Archive::new(Zip::new(true, self.size)).map_err(|error| error.to_string())?;
+        EarlierCopy::of_export(Box::new(archive))
+    }
 }
 
 /// Verifies the files and returns the verdict page. The input is one line of [`Settings`] as JSON,
@@ -150,9 +185,7 @@ pub(crate) extern "C" fn verify() -> usize {
     };
     install(language, settings.messages);
     let policy = parts.next().unwrap_or_default();
-    let source: Box<dyn Source> = match settings
-        .zip
-        .map(|size| Archive::new(Zip { size, position: 0 }))
+    let source: Box<dyn Source> = match settings.zip.map(|size| Archive::new(Zip::new(false, size)))
     {
         None => Box::new(DroppedFiles),
         Some(Ok(archive)) => Box::new(archive),
@@ -161,8 +194,17 @@ pub(crate) extern "C" fn verify() -> usize {
             return 0;
         }
     };
-    let inspection = Inspection::of(source, policy, &settings.now, &mut show)
+    let earlier = match settings.earlier.as_ref().map(EarlierFile::open).transpose() {
+        Ok(earlier) => earlier,
+        Err(reason) => {
+            let text = unusable_earlier(&reason);
+            return answer(maud::html! { p.verdict { (text) } }.into_string());
+        }
+    };
+
+    let inspection = Inspection::after(source, policy, earlier.as_ref(), &settings.now, &mut show)
         .named(settings.names)
+        .earlier_named(settings.earlier.map(|file| file.name))
         .under(settings.limit);
     let page = inspection.page("");
     INSPECTION.set(Some(inspection));
@@ -186,5 +228,18 @@ pub(crate) extern "C" fn report() -> usize {
     INSPECTION.with_borrow(|inspection| {
         let page = inspection.as_ref().map(|it| it.printable(&address));
         answer(page.unwrap_or_default())
+    })
+}
+
+/// The text of the next policy. It is empty unless the input is the ID of the restore that awaits
+/// consent, if there is one.
+#[unsafe(no_mangle)]
+pub(crate) extern "C" fn next_policy() -> usize {
+    let typed = String::from_utf8_lossy(&take_input()).into_owned();
+    INSPECTION.with_borrow(|inspection| {
+        let policy = inspection
+            .as_ref()
+            .and_then(|inspection| inspection.next_policy(&typed));
+        answer(policy.unwrap_or_default())
     })
 }

@@ -83,6 +83,11 @@ fn selection() -> Markup {
                     }
                 }
             }
+            div {
+                label for="earlier" { "3. " (tr!("Your earlier export (optional)")) }
+                input id="earlier" type="file";
+                p.soft { (tr!("Its ZIP file or its checkpoint shows whether the ledger was rolled back since.")) }
+            }
         }
         div.actions {
             button id="start" disabled { (tr!("Verify")) }
@@ -90,6 +95,7 @@ fn selection() -> Markup {
                 data-export=(tr!("Export: {0} ({1} files)."))
                 data-zip=(tr!("Export: {0} ({1} MB)."))
                 data-policy=(tr!("Policy: {0}."))
+                data-earlier=(tr!("Earlier export: {0}."))
                 data-failed=(tr!("No verdict: {0}"))
                 data-busy=(tr!("Preparing the report…"))
                 data-inside=(tr!("this policy file is part of the export. Choose your own copy, or move it out of the export directory if you put it there."))

@@ -2,6 +2,7 @@
 
 mod bills;
 mod monthly;
+pub(crate) mod trust;
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
@@ -18,12 +19,14 @@ use wattle_formats::log::tiles::TileHashes;
 use wattle_formats::log::tree::leaf_hash;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
+use wattle_verdict::dropped::DroppedEntry;
+use wattle_verdict::earlier::EarlierCopy;
 use wattle_verdict::verdict::BillAccess;
 use wattle_verdict::verdict::Verdict;
 use wattle_verdict::{page, told};
+use wattle_verify::Verified;
 use wattle_verify::claim::Report;
 use wattle_verify::view::{ViewReport, is_view, verify_view};
-use wattle_verify::{Options, Verified, verify_with};
 use wattle_words::document::Document;
 use wattle_words::language::translated;
 use wattle_words::message;
@@ -48,6 +51,10 @@ pub struct Inspection {
     now: String,
     /// The names of the export and the policy.
     names: [String; 2],
+    /// The name of the earlier export, if one was chosen.
+    earlier_name: Option<String>,
+    /// What a restore discarded of it.
+    dropped: Vec<DroppedEntry>,
     limit: ResaleLimit,
     /// The verification result, or why there is none.
     verified: Result<Verified, String>,
@@ -69,7 +76,19 @@ impl Inspection {
         now: &str,
         progress: &mut dyn FnMut(Progress),
     ) -> Inspection {
+        Inspection::after(source, policy, None, now, progress)
+    }
+
+    /// Like [`Inspection::of`], but the export must also continue an `earlier` copy.
+    pub fn after(
+        source: Box<dyn Source>,
+        policy: &[u8],
+        earlier: Option<&EarlierCopy>,
+        now: &str,
+        progress: &mut dyn FnMut(Progress),
+    ) -> Inspection {
         let first = first_entry(&*source);
+        let mut dropped = Vec::new();
         let mut view = None;
         let verified = match Policy::from_file(policy) {
             Err(error) => Err(message!(
@@ -81,7 +100,7 @@ impl Inspection {
                 Err(message!("viewer.is-view"))
             }
             Ok(_) if first > 0 => Err(message!("viewer.increment", first)),
-            Ok(policy) => Ok(verify_with(&*source, &policy, Options::default(), progress)),
+            Ok(policy) => trust::verify_after(&*source, &policy, earlier, &mut dropped, progress),
         };
         let size = verified.as_ref().map_or(0, |it| it.report.size);
         Inspection {
@@ -89,6 +108,8 @@ impl Inspection {
             policy: policy.to_vec(),
             now: now.to_owned(),
             names: ["EXPORT", "POLICY"].map(str::to_owned),
+            earlier_name: earlier.map(|_| "EARLIER-EXPORT".to_owned()),
+            dropped,
             limit: ResaleLimit::default(),
             verified,
             documents: RefCell::default(),
@@ -103,6 +124,15 @@ impl Inspection {
     #[must_use]
     pub fn named(self, names: [String; 2]) -> Inspection {
         Inspection { names, ..self }
+    }
+
+    /// Names the earlier export, for the command that repeats the verification.
+    #[must_use]
+    pub fn earlier_named(self, earlier_name: Option<String>) -> Inspection {
+        Inspection {
+            earlier_name,
+            ..self
+        }
     }
 
     /// Applies the regulator's own limit on resale prices.
@@ -132,7 +162,9 @@ impl Inspection {
 
     fn verdict<'a>(&'a self, report: &'a Report) -> Verdict<'a> {
         let told = told::diagnostics(report, &*self.source, &self.names[0]);
-        Verdict::of(report, &self.policy, told, VERSION).under(self.limit)
+        let mut verdict = Verdict::of(report, &self.policy, told, VERSION).under(self.limit);
+        verdict.dropped.clone_from(&self.dropped);
+        verdict
     }
 
     /// The page of an address like `entry/17`, `participant/3` or `green/2027-01`. The empty
@@ -192,6 +224,9 @@ impl Inspection {
         if !self.limit.is_weighted {
             flag += " --unweighted";
         }
+        if let Some(name) = &self.earlier_name {
+            flag += &format!(" --earlier {}", shown::argument(name));
+        }
         let made = page::VerificationRun {
             on: &self.now,
             command: &format!("wattle verify {export} --policy {policy}{flag}"),
@@ -219,6 +254,7 @@ impl Inspection {
                     p.soft { (found.detail) }
                 } } }
             }
+            (self.policy_offer(report).unwrap_or_default())
             (self.selector(None))
             (sheet(&message!("viewer.whole"), &details))
             (self.contents(report))

@@ -86,6 +86,12 @@ impl Inspection {
                      view. Ask the park office for the current policy."
                 ));
             }
+            (Some(view), _) if view.report.seal_doubt().is_some() => {
+                return Err(tr!(
+                    "No verdict: too few of the ledger's own voting nodes signed this view. \
+                     Request another."
+                ));
+            }
             (Some(_), _) => {
                 return Err(tr!(
                     "Verification failed: this view is altered or damaged. Keep it, and request another."
