@@ -123,7 +123,7 @@ pub(crate) fn undecided_sentence(report: &Report) -> Option<String> {
 
 /// What an intact verdict adds about the reader's policy.
 pub(crate) fn notice(report: &Report) -> Option<String> {
-    if let Err(obstacle @ Obstacle::RolledBack(_)) = report.succession() {
+    if let Err(obstacle @ Obstacle::Older(_)) = report.succession() {
         return Some(tr!("WARNING: {}.", cause(obstacle)));
     }
 

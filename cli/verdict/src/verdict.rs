@@ -361,15 +361,15 @@ fn undecided_sentence(report: &Report) -> String {
 
 fn passed_sentence(report: &Report, has_excess: bool) -> String {
     let summary = &report.summary;
-    let park = printable(&report.summary.park);
+    let park = wattle_words::shown::park(&printable(&report.summary.park));
     let coverage = &summary.coverage;
     let offset = summary.utc_offset_minutes;
     let time = moment::minute_text(coverage.complete_up_to.unwrap_or_default(), offset);
     let scope = match report.from {
         _ if report.size == 1 => message!("verdict.genesis", park),
-        0 if has_excess => tr!("The ledger of park {0} is unaltered up to {1}.", park, time),
+        0 if has_excess => tr!("The ledger of {0} is unaltered up to {1}.", park, time),
         from if has_excess => tr!(
-            "From entry {0} up to {1}, the ledger of park {2} is unaltered.",
+            "From entry {0} up to {1}, the ledger of {2} is unaltered.",
             from,
             time,
             park

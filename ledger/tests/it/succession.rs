@@ -38,8 +38,14 @@ fn after(steps: usize) -> Park {
 }
 
 fn seal(park: &mut Park) {
-    let later = park.now.plus_millis(60_000);
-    park.advance_to(later);
+    if park
+        .seals
+        .last()
+        .is_none_or(|last| last.size < park.ledger.size())
+    {
+        let later = park.now.plus_millis(60_000);
+        park.advance_to(later);
+    }
 }
 
 fn pay(park: &mut Park, reference: &str) {
@@ -124,6 +130,18 @@ fn pinned_policy_refuses_every_rollback_to_before_its_pin() {
 }
 
 #[test]
+fn rollback_fails_even_if_the_policys_own_quorum_signs_it() {
+    let mut park = after(GROWN);
+    (0..20).for_each(|number| pay(&mut park, &format!("Q{number}")));
+    seal(&mut park);
+    let forked = report(&park, &[1, 2, 3], &pinned_policy());
+    assert!(forked.claims.iter().any(|row| row.status == Status::Failed));
+
+    let older = report(&after(GROWN), &[1, 2, 3], &pinned_policy());
+    assert!(older.is_ok() && matches!(older.succession(), Err(Obstacle::Older(_))));
+}
+
+#[test]
 fn increment_from_before_the_pin_must_contain_it() {
     let policy = pinned_policy();
     for (steps, is_followed) in [(GROWN, false), (PINNED, true)] {
@@ -192,7 +210,8 @@ fn restore_needs_consent_that_says_whether_pinned_entries_are_lost() {
 fn checkpoint_needs_the_quorum_of_the_ledger_as_well_as_the_policy() {
     let park = after(PINNED);
     let first = park.ledger.genesis().policy();
-    assert!(report(&park, &[1, 2, 3], &first).is_ok());
+    let sealed = report(&park, &[1, 2, 3], &first);
+    assert!(sealed.is_ok(), "{:?}", sealed.claims);
 
     for signers in [&[1][..], &[1, 2], &[1, 3]] {
         let report = report(&park, signers, &first);

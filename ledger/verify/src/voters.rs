@@ -203,8 +203,8 @@ impl SignedCheckpoint<'_> {
         })
     }
 
-    /// Decides whether trust may move, after all other checks. Where the policy's nodes have not
-    /// signed, a rollback fails the history check.
+    /// Decides whether trust may move, after all other checks. A rollback to before the policy's
+    /// pin fails the history check, whoever has signed it.
     pub(crate) fn succession(
         &self,
         pass: &PassResult,
@@ -230,7 +230,7 @@ impl SignedCheckpoint<'_> {
 
         match (&found, voters) {
             (Ok(_), None) => return Err(Obstacle::Unchanged),
-            (Err(Obstacle::RolledBack(size)), _) if has_other_voters => {
+            (Err(Obstacle::RolledBack(size)), _) => {
                 let reason = reason!(
                     "the export lacks the checkpoint of {0} entries that the trust policy pins",
                     size

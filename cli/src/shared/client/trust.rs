@@ -41,12 +41,12 @@ pub(crate) fn pin(path: &Path, genesis: Genesis) -> Result<Genesis, Failure> {
     folder::create(path.parent().unwrap_or(Path::new(".")))?;
     match durable::create(path, genesis.signed()) {
         Ok(()) => {
-            let name = &genesis.body().name;
+            let name = wattle_words::shown::park(&genesis.body().name);
             let park = genesis.park();
             inform!(
                 "{}",
                 tr!(
-                    "{0} is now linked to park {name}, ID {park}",
+                    "{0} is now linked to {name}, ID {park}",
                     path.display(),
                     name,
                     park

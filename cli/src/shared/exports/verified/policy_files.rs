@@ -110,9 +110,10 @@ impl<'a> PolicyFiles<'a> {
                 export
             ),
             Obstacle::RolledBack(_) => tr!(
-                "keep it as evidence, and find the first difference:\n    wattle log compare {} \
-                 EARLIER-EXPORT",
-                export
+                "keep it as evidence, and find the first difference:\n    wattle log compare {0} \
+                 EARLIER-EXPORT --policy {1}",
+                export,
+                policy
             ),
             _ => return failed_checks(report),
         };
