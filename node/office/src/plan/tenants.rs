@@ -32,7 +32,7 @@ use crate::{Park, Period};
 use columns::Line;
 pub use columns::{COLUMNS, FIELDS};
 pub(crate) use columns::{building, heading};
-pub(crate) use defaults::{carried_w, rating_of_stated};
+pub(crate) use defaults::{DIRECT_W, carried_w, rating_of_stated};
 pub use download::{current, example};
 pub use read_mode::ReadMode;
 pub(crate) use registrations::line_numbers;

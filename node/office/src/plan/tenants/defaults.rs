@@ -8,7 +8,7 @@ use super::columns::Line;
 use crate::plan::tenancy::LATEST;
 
 /// A three-phase meter at 220 V carries 66 kW directly (100 A), or 4 kW behind transformers (6 A).
-const DIRECT_W: u32 = 66_000;
+pub(crate) const DIRECT_W: u32 = 66_000;
 const SECONDARY_W: i64 = 4_000;
 
 /// A row that describes a meter without its kind keeps the registered kind. A new one measures a

@@ -9,6 +9,7 @@ use wattle_formats::record::{FeedInPrice, Override, Record};
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::Money;
 use wattle_reports::account::Customer;
+use wattle_reports::changes::is_sheet_reason;
 use wattle_reports::labels::point_name;
 use wattle_words::shown;
 
@@ -93,6 +94,14 @@ pub(super) fn plan_leases(work: &mut Work, start: &Start, park: Park<'_>) -> Res
     let mut planner = LeasePlanner::new(park)?;
     planner.reserve(work.new_tariffs.iter().copied());
     let versions = park.registry.leases().map_or(&[][..], |it| &it.versions);
+    // A sheet states the terms of its own month, and not those of an earlier, open one.
+    let sheet_start = start.changes_from.filter(|from| {
+        let month = LocalMonth::of(*from, park.offset());
+        start
+            .reason
+            .as_ref()
+            .is_some_and(|reason| is_sheet_reason(reason, month))
+    });
     work.leases.retain(|id, (_, point, change)| {
         let is_registered = park.registry.points.iter().any(|it| it.point.id == *id);
         let earliest = start
@@ -103,8 +112,9 @@ pub(super) fn plan_leases(work: &mut Work, start: &Start, park: Park<'_>) -> Res
             cleared: Default::default(),
             ..*change
         } == LeaseChange::default();
-        !only_clears
-            && (!is_registered || earliest <= point.from && versions.iter().all(|it| it.0 != *id))
+        let is_first = earliest.max(sheet_start.unwrap_or(earliest)) <= point.from
+            && versions.iter().all(|it| it.0 != *id);
+        !only_clears && (!is_registered || is_first)
     });
 
     for (line, point, change) in work.leases.values() {

@@ -217,3 +217,20 @@ fn fee_of_a_tenant_list_outlasts_the_sheets() {
     office.upload_sheet(&with_column(11, "", ""), &[]);
     assert_eq!(office.bills("2026-11"), ["mill 850.00"]);
 }
+
+#[test]
+fn first_fee_starts_with_its_sheet_although_the_month_before_is_open() {
+    let mut office = park();
+    office.upload_sheet(&with_column(10, "", ""), &[]);
+    office.advance("2026-12-02");
+    let november = with_column(11, ",电损费", ",30");
+    assert_eq!(
+        office
+            .upload_sheet(&november, &["column:电损费=fee"])
+            .raised,
+        [""; 0]
+    );
+
+    assert_eq!(office.bills("2026-10"), ["mill 800.00"]);
+    assert_eq!(office.bills("2026-11"), ["mill 830.00"]);
+}
