@@ -218,6 +218,23 @@ pub struct MeteringCorrection {
     pub reason: String,
 }
 
+impl MeteringCorrection {
+    /// Whether it replaces a meter's opening register before any energy was recorded from it.
+    pub fn states_opening(&self) -> bool {
+        let is_lone_register = matches!(
+            self.change,
+            MeteringChange::Readings {
+                removed: 1,
+                added: 1,
+                before: WattHours::ZERO,
+                after: WattHours::ZERO,
+                ..
+            }
+        );
+        is_lone_register && self.first == self.last
+    }
+}
+
 /// The subject of a correction.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]

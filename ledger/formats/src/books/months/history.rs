@@ -297,6 +297,15 @@ impl Books {
             {
                 history.demands.insert((it.point, it.first));
             }
+            (_, Fact::MeteringCorrected(own)) if own.states_opening() => {
+                let opening = own.first.minus(1);
+                let is_opening = |entered: &OfficeReadings| {
+                    let is_own = matches!(own.change, MeteringChange::Readings { meter, .. }
+                        if meter == entered.meter);
+                    is_own && entered.last == opening
+                };
+                history.entered.retain(|_, entered| !is_opening(entered));
+            }
             _ => {}
         }
 
@@ -312,8 +321,9 @@ impl Books {
     }
 
     /// The event of a fact that the ledger records as a correction, although it corrects nothing: a
-    /// registration, a month's first demand, what its sheet and utility bill first state, an
-    /// unchanged or recalculated value, or the terms of a park that has no readings or orders yet.
+    /// registration, an opening register, a month's first demand, what its sheet and utility bill
+    /// first state, an unchanged or recalculated value, or the terms of a park that has no readings
+    /// or orders yet.
     /// Call this before the books read the fact, and deduct [`Books::unexplained_entries`] at the
     /// end.
     pub fn first_entry(&self, fact: &Fact) -> Option<u64> {
@@ -324,6 +334,7 @@ impl Books {
                 let registers = it.action.starts_with("register_") || it.action == "install_meter";
                 (is_setup || registers || is_explained(&it.action)).then_some(it.event)
             }
+            Fact::MeteringCorrected(own) if own.states_opening() => Some(own.event),
             Fact::MeteringCorrected(it) => match it.change {
                 MeteringChange::Demand { .. } => {
                     !self.history.demands.contains(&(it.point, it.first))
