@@ -1,6 +1,7 @@
 //! Device addresses, which give a device's location and protocol.
 
 use std::fmt;
+use std::net::ToSocketAddrs as _;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -71,6 +72,33 @@ impl DeviceAddress {
                 std::fs::canonicalize(&path).map_or(path, |real| real.display().to_string())
             }
         })
+    }
+
+    /// Whether two addresses lead to one device, however they are spelled. Host names are resolved.
+    #[must_use]
+    pub fn is_same_place(&self, other: &DeviceAddress) -> bool {
+        let (Ok(own), Ok(theirs)) = (self.place(), other.place()) else {
+            return false;
+        };
+        let device = |place: &ParsedAddress| {
+            let options = (place.options.serial.clone(), place.options.counts);
+            let unit = place.unit.unwrap_or(crate::device::UNIT);
+            (unit, place.meter.clone(), place.topic.clone(), options)
+        };
+        let sockets = |line: &Line| match line {
+            Line::Tcp { host, port } => {
+                Vec::from_iter((&host[..], *port).to_socket_addrs().into_iter().flatten())
+            }
+            Line::Serial { .. } => Vec::new(),
+        };
+        let has_same_socket = || {
+            let known = sockets(&theirs.line);
+            sockets(&own.line).iter().any(|one| known.contains(one))
+        };
+
+        let has_same_bus = self.bus().is_some() && self.bus() == other.bus();
+        device(&own) == device(&theirs)
+            && (own.line == theirs.line || has_same_bus || has_same_socket())
     }
 
     pub(crate) fn place(&self) -> Result<ParsedAddress, DeviceError> {

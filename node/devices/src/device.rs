@@ -25,7 +25,7 @@ pub(crate) const SUNSPEC_PV_INPUT: &str = "sunspec+pv-input";
 /// The profile name for DL/T 645 meters.
 pub(crate) const DLT645: &str = "dlt645";
 /// The default Modbus unit ID, if neither the address nor the profile has one.
-const UNIT: u8 = 1;
+pub(crate) const UNIT: u8 = 1;
 
 /// A device and its protocol driver.
 ///

@@ -1,5 +1,9 @@
-//! `wattle-gateway add`: reads a device, creates keys for its meters and adds it to the
-//! configuration.
+//! `wattle-gateway add`: reads a device, and puts it into the configuration, in the place of any
+//! other that had its meters' IDs.
+
+mod earlier;
+mod entry;
+mod offer;
 
 use crate::config::Config;
 use crate::device_output::{DeviceOutput, label, name};
@@ -8,28 +12,28 @@ use crate::meter::{MeterError, lacks_pairing};
 use crate::power::own_power;
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
-use std::fmt::Write as _;
+use entry::Entry;
+use offer::Offer;
 use std::fs;
 use std::io::{self, Write as _};
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
 use tr::tr;
-use wattle_client::api::{GATEWAY_CONFIG, GATEWAY_OFFER, GatewayMeter};
-use wattle_client::clock::wall_ms;
-use wattle_client::{durable, keyfile, system};
+use wattle_client::api::{GATEWAY_CONFIG, GatewayMeter};
+use wattle_client::{durable, system};
 use wattle_devices::{Basis, Device, DeviceAddress, DeviceError, Direction, Pace, Snapshot};
 use wattle_formats::registration::{MeterId, MeterKind};
 use wattle_formats::saved_text;
-use wattle_market::interval::Timestamp;
 use wattle_words::shown;
+
+pub(crate) use offer::OFFER_FILE;
 
 /// A meter that reports every 15 minutes is heard within this time.
 const REPORT_WAIT: Duration = Duration::from_secs(16 * 60);
 
-/// The file in the data directory that lists the public keys and registers of the meters.
-const OFFER_FILE: &str = "adopt.json";
+/// A plant's own meter has counted this many times more in the direction of the plant's output.
+const DOMINANT_FACTOR: i64 = 10;
 
 /// The packaged gateway starts with its own machine's node, from which it learns of the others.
 const OWN_NODE: &str = "https://127.0.0.1:8080";
@@ -57,31 +61,26 @@ pub(crate) struct AddArgs {
     /// Ratio of the installed transformers, such as 80; defaults to the device's setting.
     #[arg(long, value_parser = clap::value_parser!(i64).range(1..))]
     ratio: Option<i64>,
-    /// Accept a load that exports, a differing ratio or a register that is another meter already,
-    /// and turn that check off for the device.
+    /// Correct a mistyped ID: stop reporting the meter that had this register.
+    #[arg(long, value_name = "ID")]
+    instead_of: Vec<u32>,
+    /// Give the meters new keys, after the office has revoked this gateway's.
+    #[arg(long)]
+    new_key: bool,
+    /// Accept a load that exports or a differing ratio, and turn that check off for the device.
+    /// Also accept a register that is another meter already, or replace a device that answers.
     #[arg(long)]
     force: bool,
 }
 
-/// Repeating the command with a corrected ID would bill one register to two meters.
-fn check_unmapped(args: &AddArgs, address: &str, existing: &Config) -> anyhow::Result<()> {
-    let same = existing
-        .devices
-        .iter()
-        .filter(|device| device.at == address);
-    for (direction, old) in same.flat_map(|device| &device.meters) {
-        let is_remapped =
-            |(new_direction, new): &(Direction, u32)| new_direction == direction && new != old;
-        if !args.force && args.meters.iter().any(is_remapped) {
-            bail!(tr!(
-                "this register is already meter {0}. To correct that, delete the device's section \
-                 in {1}, and repeat this command. --force reports it as both meters",
-                old,
-                shown::path(&args.config)
-            ));
-        }
-    }
-    Ok(())
+/// A device's register that is one of the park's meters.
+#[derive(Debug, Clone, Copy)]
+struct Mapping {
+    meter: MeterId,
+    register: Direction,
+    kind: MeterKind,
+    /// Whether another register was this meter until now.
+    is_replaced: bool,
 }
 
 fn pair(text: &str) -> Result<(Direction, u32), String> {
@@ -103,18 +102,83 @@ fn pair(text: &str) -> Result<(Direction, u32), String> {
 }
 
 pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
-    let is_packaged = args.config == Path::new(GATEWAY_CONFIG);
+    let text = configuration(args)?;
+    let existing = Config::parse(&args.config, &text)?;
+    let mut address = DeviceAddress::new(&args.address);
+    address.profile.clone_from(&args.profile);
+    let mut device = Device::prepare(&address, &existing.profiles, Pace::Configured).await?;
+    let snapshot = first_reading(&mut device).await?;
+    let address = device.address().clone();
+    // The earlier device may share its serial port.
+    drop(device);
+    let device_output = DeviceOutput {
+        address: &address,
+        snapshot: Some(&snapshot),
+    };
+    print!("{device_output}");
+
+    let mut mappings = mappings(args, &snapshot)?;
+    for mapping in &mappings {
+        check_total(&snapshot, mapping.register, args.allow_hybrid_generation)?;
+        warn_of_counter(&snapshot, mapping.register);
+    }
+    warn_of_pairing(&address);
+    let mut settings = check_installation(args, &snapshot, &mappings)?;
+    settings.extend(
+        args.allow_hybrid_generation
+            .then_some(("allow_hybrid_generation", true)),
+    );
+
+    let mut offer = Offer::read(&existing)?;
+    let new = earlier::NewDevice {
+        address: &address,
+        serial: &snapshot.identity.serial,
+    };
+    let section = new.check(&mut mappings, args, &existing, &offer).await?;
+
+    let store = Store::new(Path::new(""), &args.config, &existing.data_dir);
+    let profile = address.profile.as_deref();
+    let entry = Entry {
+        at: store.address(&args.address)?,
+        profile: profile.map(|profile| store.profile(profile)).transpose()?,
+        mappings: &mappings,
+        dropped: &args.instead_of,
+        settings,
+        section,
+    };
+    let text = entry.put_into(&text)?;
+    let config = Config::parse(&args.config, &text)?;
+
+    // A running gateway starts again when the offer changes, so that is written last.
+    let add = |mapping: &Mapping| offer.add(*mapping, &snapshot, args, &config);
+    let meters: Vec<GatewayMeter> = mappings.iter().map(add).collect::<anyhow::Result<_>>()?;
+    let written = durable::replace(&args.config, text.as_bytes());
+    written.with_context(|| tr!("cannot write {}", args.config.display()))?;
+    let file = offer.write(&config)?;
+
+    let is_new = |meter: &GatewayMeter| !existing.has_meter(meter.meter);
+    print_steps(args, &file, meters.iter().any(is_new))?;
+    let new_meters = Vec::from_iter(meters.into_iter().filter(is_new));
+    print_registrations(args, &new_meters, &snapshot)
+}
+
+fn is_packaged(args: &AddArgs) -> bool {
+    args.config == Path::new(GATEWAY_CONFIG)
+}
+
+/// The text of the configuration, or of a new one.
+fn configuration(args: &AddArgs) -> anyhow::Result<String> {
     let mut nodes = args.nodes.clone();
-    if is_packaged {
+    if is_packaged(args) {
         check_packaged_user()?;
         nodes.extend(nodes.is_empty().then(|| OWN_NODE.to_owned()));
     }
 
-    let text = match fs::read(&args.config).and_then(saved_text::decode) {
-        Ok(text) => text,
+    match fs::read(&args.config).and_then(saved_text::decode) {
+        Ok(text) => Ok(text),
         Err(error) if error.kind() == io::ErrorKind::NotFound && !nodes.is_empty() => {
             let nodes = toml::Value::from(nodes);
-            format!("nodes = {nodes}\ndata_dir = \"gateway\"\n")
+            Ok(format!("nodes = {nodes}\ndata_dir = \"gateway\"\n"))
         }
         Err(error) => {
             let file = shown::path(&args.config);
@@ -127,44 +191,95 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
                 )
             );
         }
-    };
-    let existing = Config::parse(&args.config, &text)?;
-    let mut address = DeviceAddress::new(&args.address);
-    address.profile.clone_from(&args.profile);
-    let mut device = Device::prepare(&address, &existing.profiles, Pace::Configured).await?;
-    let snapshot = first_reading(&mut device).await?;
-    let device_output = DeviceOutput {
-        address: device.address(),
-        snapshot: Some(&snapshot),
-    };
-    print!("{device_output}");
-    for (direction, _) in &args.meters {
-        check_total(&snapshot, *direction, args.allow_hybrid_generation)?;
-        if own_power(&snapshot, *direction).is_none() {
-            eprintln!(
-                "{}",
-                tr!(
-                    "warning: the device shows no power for {}, so a stuck or wrongly scaled \
-                     counter goes unnoticed",
-                    label(*direction)
-                )
-            );
-        }
-        let is_zero = snapshot
-            .register(*direction)
-            .is_some_and(|it| it.energy.0 == 0);
-        if is_zero && own_power(&snapshot, *direction).is_some_and(|watts| watts > 0) {
-            eprintln!(
-                "{}",
-                tr!(
-                    "warning: the {} counter is zero although power flows; compare it with the \
-                     display, because a counter that does not move is never billed",
-                    label(*direction)
-                )
-            );
-        }
     }
-    if lacks_pairing(device.address().profile.as_deref()) {
+}
+
+fn mappings(args: &AddArgs, snapshot: &Snapshot) -> anyhow::Result<Vec<Mapping>> {
+    // If the device also meters export or generation, its import is not the whole load.
+    let mut directions = args.meters.iter().map(|(direction, _)| direction);
+    let is_at_grid = directions.any(|one| matches!(one, Direction::Export | Direction::Generation));
+
+    let mapping = |&(direction, id): &(Direction, u32)| {
+        let kind = match direction {
+            Direction::Import if !is_at_grid => MeterKind::Load,
+            Direction::Export => MeterKind::Export,
+            Direction::Generation => MeterKind::Generation,
+            Direction::Charge => MeterKind::Charge,
+            Direction::Discharge => MeterKind::Discharge,
+            _ => MeterKind::Import,
+        };
+        let is_plants_meter = kind == MeterKind::Generation
+            && args.meters.len() == 1
+            && snapshot.register(direction).is_none();
+        let register = if is_plants_meter {
+            output_register(snapshot, id)?
+        } else {
+            direction
+        };
+        Ok(Mapping {
+            meter: MeterId(id),
+            register,
+            kind,
+            is_replaced: false,
+        })
+    };
+    args.meters.iter().map(mapping).collect()
+}
+
+/// The register in which an ordinary meter counts the output of the plant behind it.
+fn output_register(snapshot: &Snapshot, id: u32) -> anyhow::Result<Direction> {
+    let total = |direction| Some(snapshot.register(direction)?.energy.0);
+    let dominates = |own: i64, other: i64| own / DOMINANT_FACTOR > other;
+    let direction = match (total(Direction::Import), total(Direction::Export)) {
+        (None, None) => return Ok(Direction::Generation),
+        (Some(_), None) => Direction::Import,
+        (None, Some(_)) => Direction::Export,
+        (Some(import), Some(export)) if dominates(import, export) => Direction::Import,
+        (Some(import), Some(export)) if dominates(export, import) => Direction::Export,
+        _ => bail!(tr!(
+            "the plant's output could be in either register. Watch which one advances in \
+             sunshine, and use --meter import={0} or --meter export={0}",
+            id
+        )),
+    };
+
+    let note = tr!(
+        "note: this meter counts the plant's output as {}",
+        label(direction)
+    );
+    eprintln!("{note}");
+    Ok(direction)
+}
+
+fn warn_of_counter(snapshot: &Snapshot, direction: Direction) {
+    if own_power(snapshot, direction).is_none() {
+        eprintln!(
+            "{}",
+            tr!(
+                "warning: the device shows no power for {}, so a stuck or wrongly scaled \
+                 counter goes unnoticed",
+                label(direction)
+            )
+        );
+    }
+
+    let is_zero = snapshot
+        .register(direction)
+        .is_some_and(|it| it.energy.0 == 0);
+    if is_zero && own_power(snapshot, direction).is_some_and(|watts| watts > 0) {
+        eprintln!(
+            "{}",
+            tr!(
+                "warning: the {} counter is zero although power flows; compare it with the \
+                 display, because a counter that does not move is never billed",
+                label(direction)
+            )
+        );
+    }
+}
+
+fn warn_of_pairing(address: &DeviceAddress) {
+    if lacks_pairing(address.profile.as_deref()) {
         eprintln!(
             "{}",
             tr!(
@@ -173,65 +288,71 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
             )
         );
     }
-    // If the device also meters export or generation, its import is not the whole load.
-    let is_at_grid = args
-        .meters
-        .iter()
-        .any(|(direction, _)| matches!(direction, Direction::Export | Direction::Generation));
-    let overrides = check_installation(args, &snapshot, is_at_grid)?;
-    let store = Store::new(Path::new(""), &args.config, &existing.data_dir);
-    let profile = device.address().profile.as_deref();
-    let profile = profile.map(|profile| store.profile(profile)).transpose()?;
-    let stored = store.address(&args.address)?;
-    check_unmapped(args, &stored, &existing)?;
-    let section = section(args, &stored, profile.as_deref());
-    let config = write(&args.config, &(text + &section + &overrides))?;
-    let mut output = io::stdout().lock();
-    let meters = args.meters.iter().map(|(direction, id)| {
-        gateway_meter(&config, *direction, MeterId(*id), is_at_grid, &snapshot)
-    });
-    let meters = meters.collect::<anyhow::Result<Vec<GatewayMeter>>>()?;
-    let offer = offer(&config, &meters)?;
-    if is_packaged && publish(&offer).is_ok() {
-        let steps = tr!(
-            "add this machine's other devices. Then join it to the park with --gateway, or on the \
-             office's own computer run:"
-        );
-        let start = "sudo systemctl enable --now wattle-gateway";
-        writeln!(output, "{steps}\n  {start}\n  wattle metering adopt")?;
-        let restart = tr!("if the gateway is running already, restart it.");
-        writeln!(output, "{restart}")?;
-    } else {
-        let file = shown::path(&args.config);
-        let start = tr!("once all devices are added, start or restart the gateway:");
-        writeln!(output, "{start}\n  wattle-gateway run --config {file}")?;
-        let advice = tr!("if the office has listed these meters, give it a copy of this file:");
-        let offer = shown::path(&offer);
-        writeln!(output, "{advice}\n  wattle metering adopt {offer}")?;
-    }
+}
 
-    for meter in &meters {
-        let command = registration(meter);
-        let ratio = args
-            .ratio
-            .or(snapshot.ratio)
-            .filter(|it| *it > 1)
-            .map(|it| format!(" --ratio {it}"));
-        writeln!(output, "{command}{}", ratio.unwrap_or_default())?;
+/// Says how the offer reaches the office.
+fn print_steps(args: &AddArgs, offer: &Path, has_new_meter: bool) -> io::Result<()> {
+    let mut output = io::stdout().lock();
+    let is_published = is_packaged(args) && offer::publish(offer).is_ok();
+    match (is_published, has_new_meter) {
+        (true, true) => {
+            let steps = tr!(
+                "add this machine's other devices. Then join it to the park with --gateway, or on \
+                 the office's own computer run:"
+            );
+            let start = "sudo systemctl enable --now wattle-gateway";
+            writeln!(output, "{steps}\n  {start}\n  wattle metering adopt")
+        }
+        (true, false) => {
+            let advice = tr!(
+                "the office must adopt this change. Give it a copy of {}, which holds no secret. \
+                 It runs this, without the file if the gateway is on its own computer:",
+                wattle_client::api::GATEWAY_OFFER
+            );
+            writeln!(output, "{advice}\n  wattle metering adopt adopt.json")
+        }
+        (false, _) => {
+            let file = shown::path(&args.config);
+            let start = tr!("once all devices are added, start the gateway unless it is running:");
+            writeln!(output, "{start}\n  wattle-gateway run --config {file}")?;
+            let advice = tr!("if the office has listed these meters, give it a copy of this file:");
+            let offer = shown::path(offer);
+            writeln!(output, "{advice}\n  wattle metering adopt {offer}")
+        }
     }
-    let needs_connection = args.meters.iter().any(|(direction, _)| {
-        *direction == Direction::Import && is_at_grid
-            || snapshot
-                .register(*direction)
-                .is_some_and(|one| one.basis == Basis::PvInput)
-    });
-    if needs_connection {
+}
+
+/// Says what to do with new meters that the office has not listed.
+fn print_registrations(
+    args: &AddArgs,
+    meters: &[GatewayMeter],
+    snapshot: &Snapshot,
+) -> anyhow::Result<()> {
+    if meters.is_empty() {
+        return Ok(());
+    }
+    let mut output = io::stdout().lock();
+    for meter in meters {
+        let ratio = meter.ratio.filter(|ratio| *ratio > 1);
+        let option = ratio.map(|ratio| format!(" --ratio {ratio}"));
         writeln!(
             output,
-            "{}",
-            tr!("these meters need a point that is registered with --metering connection")
+            "{}{}",
+            registration(meter),
+            option.unwrap_or_default()
         )?;
     }
+
+    let is_before_losses = |(direction, _): &(Direction, u32)| {
+        let register = snapshot.register(*direction);
+        register.is_some_and(|register| register.basis == Basis::PvInput)
+    };
+    let is_at_grid = meters.iter().any(|meter| meter.kind == MeterKind::Import);
+    if is_at_grid || args.meters.iter().any(is_before_losses) {
+        let text = tr!("these meters need a point that is registered with --metering connection");
+        writeln!(output, "{text}")?;
+    }
+
     let finish = tr!(
         "a meter that is registered in this way starts at the next boundary; two minutes later, \
          get its exact register:"
@@ -259,12 +380,6 @@ fn check_packaged_user() -> anyhow::Result<()> {
     ensure!(user == Some(0), advice);
     eprintln!("{}", tr!("warning: {}", advice));
     Ok(())
-}
-
-/// Copies the offer to where the machine's other users can read it.
-fn publish(offer: &Path) -> io::Result<()> {
-    durable::replace(Path::new(GATEWAY_OFFER), &fs::read(offer)?)?;
-    fs::set_permissions(GATEWAY_OFFER, fs::Permissions::from_mode(0o644))
 }
 
 /// Waits for a publishing meter's first report, and meanwhile prints any missing fields.
@@ -297,10 +412,10 @@ async fn first_reading(device: &mut Device) -> Result<Snapshot, DeviceError> {
 fn check_installation(
     args: &AddArgs,
     snapshot: &Snapshot,
-    is_at_grid: bool,
-) -> anyhow::Result<String> {
-    let mut overrides = String::new();
-    let is_load = !is_at_grid && args.meters.iter().any(|it| it.0 == Direction::Import);
+    mappings: &[Mapping],
+) -> anyhow::Result<Vec<(&'static str, bool)>> {
+    let mut overrides = Vec::new();
+    let is_load = mappings.iter().any(|one| one.kind == MeterKind::Load);
     let total = |direction| snapshot.register(direction).map_or(0, |it| it.energy.0);
     // While a load is idle, its counters still show which way it has run.
     let exports = match own_power(snapshot, Direction::Import).unwrap_or(0) {
@@ -317,7 +432,7 @@ fn check_installation(
                  wiring, add --meter export=ID if there is a plant behind it, or use --force"
             )
         );
-        overrides += "check_power = false\n";
+        overrides.push(("check_power", false));
     }
     if let Some((stated, own)) = args
         .ratio
@@ -334,7 +449,7 @@ fn check_installation(
                 stated
             )
         );
-        overrides += "check_ratio = false\n";
+        overrides.push(("check_ratio", false));
     }
     Ok(overrides)
 }
@@ -352,90 +467,6 @@ pub(crate) fn check_total(
         MeterError::IncludesBattery
     );
     Ok(())
-}
-
-/// The device's `[[device]]` section for the configuration file.
-fn section(args: &AddArgs, at: &str, profile: Option<&str>) -> String {
-    let meters = args
-        .meters
-        .iter()
-        .map(|(direction, id)| format!("{} = {id}", name(*direction)));
-    let meters: Vec<String> = meters.collect();
-    let mut text = format!("\n[[device]]\nat = {}\n", toml::Value::from(at));
-    if let Some(profile) = profile {
-        let profile = toml::Value::from(profile);
-        writeln!(text, "profile = {profile}").expect("writing to a String cannot fail");
-    }
-    if args.allow_hybrid_generation {
-        text += "allow_hybrid_generation = true\n";
-    }
-    text + &format!("meters = {{ {} }}\n", meters.join(", "))
-}
-
-/// Replaces the configuration, if the new one can be used.
-fn write(file: &Path, text: &str) -> anyhow::Result<Config> {
-    let config = Config::parse(file, text)?;
-    let written = durable::replace(file, text.as_bytes());
-    written.with_context(|| tr!("cannot write {}", file.display()))?;
-    Ok(config)
-}
-
-/// Creates a meter's key if it has none, and describes the meter for the office.
-fn gateway_meter(
-    config: &Config,
-    direction: Direction,
-    meter: MeterId,
-    is_at_grid: bool,
-    snapshot: &Snapshot,
-) -> anyhow::Result<GatewayMeter> {
-    durable::create_folder(&config.data_dir)?;
-    let file = config.data_dir.join(format!("meter-{meter}.pem"));
-    let passphrase = config.passphrase()?;
-    let key = if file.exists() {
-        keyfile::read(&file, passphrase.as_deref())?
-    } else {
-        keyfile::generate(&file, passphrase.as_deref())?
-    };
-    let kind = match direction {
-        Direction::Import if !is_at_grid => MeterKind::Load,
-        Direction::Export => MeterKind::Export,
-        Direction::Generation => MeterKind::Generation,
-        Direction::Charge => MeterKind::Charge,
-        Direction::Discharge => MeterKind::Discharge,
-        _ => MeterKind::Import,
-    };
-
-    let register = snapshot.register(direction).map(|it| it.energy);
-    let now = Timestamp(wall_ms());
-    Ok(GatewayMeter::new(
-        meter,
-        kind,
-        key.public(),
-        register.unwrap_or_default(),
-        now,
-    ))
-}
-
-/// Adds meters to the file for `wattle metering adopt`, and returns its path. Meters that are no
-/// longer configured are left out.
-fn offer(config: &Config, new: &[GatewayMeter]) -> anyhow::Result<PathBuf> {
-    let file = config.data_dir.join(OFFER_FILE);
-    let mut all: Vec<GatewayMeter> = match fs::read(&file) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
-        bytes => bytes.and_then(|it| Ok(serde_json::from_slice(&it)?)),
-    }
-    .with_context(|| tr!("cannot read {}", file.display()))?;
-
-    let is_configured = |id: MeterId| {
-        let mut ids = config.devices.iter().flat_map(|it| it.meters.values());
-        ids.any(|it| *it == id.0)
-    };
-    all.retain(|old| is_configured(old.meter) && new.iter().all(|it| it.meter != old.meter));
-    all.extend(new);
-
-    let written = durable::replace(&file, &serde_json::to_vec_pretty(&all)?);
-    written.with_context(|| tr!("cannot write {}", file.display()))?;
-    Ok(file)
 }
 
 /// The registrar's command for a meter that the office has not listed.

@@ -11,6 +11,7 @@ use tr::tr;
 use wattle_client::clock::{ClockSettings, SPEED_MAX};
 use wattle_client::{Client, Trust};
 use wattle_devices::{DeviceAddress, Direction, Profiles};
+use wattle_formats::registration::MeterId;
 use wattle_formats::saved_text;
 
 /// Where the gateway listens unless told otherwise.
@@ -163,6 +164,23 @@ impl Config {
         written
             .check(file.parent().unwrap_or(Path::new(".")))
             .map_err(odd)
+    }
+
+    /// The meters of all devices.
+    pub(crate) fn meters(&self) -> impl Iterator<Item = MeterId> {
+        let ids = self
+            .devices
+            .iter()
+            .flat_map(|device| device.meters.values());
+        ids.map(|id| MeterId(*id))
+    }
+
+    pub(crate) fn has_meter(&self, meter: MeterId) -> bool {
+        self.meters().any(|own| own == meter)
+    }
+
+    pub(crate) fn key_file(&self, meter: MeterId) -> PathBuf {
+        self.data_dir.join(format!("meter-{meter}.pem"))
     }
 
     /// Reads the keys' passphrase, if a passphrase file is configured.

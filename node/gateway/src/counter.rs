@@ -208,6 +208,15 @@ impl Counter {
         Ok(readings)
     }
 
+    /// A total, unless it has lost one step of its counter, as some do when they are saved. Devices
+    /// report 0 when they have no value, so that is no such step.
+    pub(crate) fn steadied(&self, total: WattHours, resolution_wh: i64) -> WattHours {
+        let is_step = |newest: &WattHours| (1..=resolution_wh).contains(&(newest.0 - total.0));
+        let newest = self.newest().map(|newest| newest.shown);
+        let steady = newest.filter(|newest| total.0 > 0 && is_step(newest));
+        steady.unwrap_or(total)
+    }
+
     /// Forgets the samples after a time, which only repeated an outdated total.
     pub(crate) fn forget_after(&mut self, since: Timestamp) {
         self.pending.retain(|total| total.at <= since);
@@ -415,7 +424,8 @@ impl Counter {
         self.gaps.drain(..self.gaps.len().saturating_sub(GAPS_MAX));
     }
 
-    fn register(&self, shown: WattHours) -> WattHours {
+    /// A total with the rollovers before it.
+    pub(crate) fn register(&self, shown: WattHours) -> WattHours {
         WattHours(shown.0.saturating_add(self.turned.0))
     }
 

@@ -52,6 +52,8 @@ pub struct Uplink {
     roster: Option<(Roster, PathBuf)>,
     outbox: Outbox,
     meters: Vec<Arc<Mutex<Meter>>>,
+    /// Replaced devices, whose queues are delivered once.
+    retired: Vec<Mutex<Meter>>,
     board: Arc<ProblemBoard>,
     clock: Arc<ParkClock>,
     /// When the registry was last fetched.
@@ -84,10 +86,10 @@ pub enum UplinkError {
     Unregistered(MeterId),
     /// A reading is held because the ledger would reject it.
     #[error(
-                "reading {} does not continue the recorded readings, so it is {HELD_NOTICE}; record a reset \
-         (wattle registrar meter-reset), or confirm the display (wattle metering read), or correct \
-         the earlier reading or the rating",
-.0.register
+        "reading {} does not continue the recorded readings, so it is {HELD_NOTICE}; after a reset, \
+         add the device again (wattle meter add) and adopt it (wattle metering adopt). Otherwise \
+         confirm the display (wattle metering read), or correct the earlier reading or the rating",
+        .0.register
     )]
     Held(Reading),
     /// The park recorded the event, but rejected a reading in it.
@@ -140,6 +142,7 @@ impl Uplink {
             nodes,
             outbox,
             meters,
+            retired: Vec::new(),
             board,
             clock: Arc::new(ParkClock::new(clock, TOLERANCE_S)),
             refreshed: None,
@@ -151,6 +154,11 @@ impl Uplink {
     /// Uses the clock that the readers use.
     pub(crate) fn with_clock(self, clock: Arc<ParkClock>) -> Uplink {
         Uplink { clock, ..self }
+    }
+
+    pub(crate) fn with_retired(self, retired: Vec<Meter>) -> Uplink {
+        let retired = retired.into_iter().map(Mutex::new).collect();
+        Uplink { retired, ..self }
     }
 
     /// Learns where the nodes are, and keeps that in a directory.
@@ -213,6 +221,7 @@ impl Uplink {
         let mut waiting: BTreeSet<PublicKey> = waiting.iter().map(|e| e.body().author).collect();
         // New readings are validated against the ledger, so discarded ones must return first.
         waiting.extend(self.outbox.keys_to_recover(&self.client)?);
+        self.deliver_retired(&waiting, status.park_time_ms)?;
         for meter in &self.meters {
             let refreshed = registry
                 .as_ref()
@@ -231,6 +240,23 @@ impl Uplink {
         }
         if is_stale {
             self.refreshed = Some((now.at, Instant::now()));
+        }
+        Ok(())
+    }
+
+    /// What the park does not take now is covered by the replaced device's last register.
+    fn deliver_retired(
+        &mut self,
+        waiting: &BTreeSet<PublicKey>,
+        now: Timestamp,
+    ) -> Result<(), UplinkError> {
+        while let Some(meter) = self.retired.last() {
+            match self.serve(meter, waiting, now) {
+                Err(error) if error.is_outage() => return Err(error),
+                Err(error) => tracing::info!(%error, "a replaced device's readings were not taken"),
+                Ok(()) => {}
+            }
+            self.retired.pop();
         }
         Ok(())
     }

@@ -7,7 +7,7 @@ use crate::config::{Config, DeviceConfig};
 use crate::control;
 use crate::desk::Uplink;
 use crate::health::{self, Health};
-use crate::meter::Meter;
+use crate::meter::{Meter, retired};
 use crate::nodes::Nodes;
 use crate::reader::{DeviceObservations, Reader, bus};
 use anyhow::{Context as _, anyhow, bail};
@@ -47,6 +47,8 @@ pub struct Gateway {
     config: Config,
     listener: TcpListener,
     meters: BTreeMap<MeterId, Arc<Mutex<Meter>>>,
+    /// Replaced devices whose readings are not all delivered.
+    retired: Vec<Meter>,
     /// Held as long as the gateway lives.
     _lock: File,
 }
@@ -72,12 +74,13 @@ impl Gateway {
         }
         let passphrase = config.passphrase()?;
         let mut meters = BTreeMap::new();
+        let mut retired = Vec::new();
         let devices = config.devices.iter();
         let pairs = devices.flat_map(|device| device.meters.values().map(move |id| (*id, device)));
         for (id, device) in pairs {
             let id = MeterId(id);
-            let file = folder.join(format!("meter-{id}.pem"));
-            let key = keyfile::read(&file, passphrase.as_deref());
+            retired.extend(retired::open(id, &config, passphrase.as_deref())?);
+            let key = keyfile::read(&config.key_file(id), passphrase.as_deref());
             let key = key.with_context(|| {
                 let folder = shown::path(folder);
                 format!(
@@ -99,6 +102,7 @@ impl Gateway {
             config,
             listener,
             meters,
+            retired,
             _lock: lock,
         })
     }
@@ -115,7 +119,7 @@ impl Gateway {
     ///
     /// # Errors
     /// If the stored genesis is invalid, or the outbox cannot be used.
-    pub async fn run(self, stop: impl Future<Output = ()>) -> anyhow::Result<()> {
+    pub async fn run(mut self, stop: impl Future<Output = ()>) -> anyhow::Result<()> {
         let clock = Arc::new(ParkClock::new(
             self.config.clock,
             self.config.clock_tolerance_s,
@@ -160,6 +164,7 @@ impl Gateway {
             folder: self.config.data_dir.clone(),
             outbox,
             meters: self.meters.values().cloned().collect(),
+            retired: std::mem::take(&mut self.retired),
             clock,
             board,
         };
@@ -262,6 +267,7 @@ struct Submitter {
     folder: PathBuf,
     outbox: Outbox,
     meters: Vec<Arc<Mutex<Meter>>>,
+    retired: Vec<Meter>,
     clock: Arc<ParkClock>,
     board: Arc<ProblemBoard>,
 }
@@ -288,6 +294,7 @@ impl Submitter {
         )?;
         let mut uplink = uplink
             .with_clock(self.clock.clone())
+            .with_retired(self.retired)
             .with_roster(roster, self.folder);
         loop {
             uplink.round();

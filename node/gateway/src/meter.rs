@@ -9,11 +9,14 @@
 mod compat;
 mod contradictions;
 pub(crate) mod ledger;
+pub(crate) mod retired;
 #[cfg(test)]
 mod tests;
 
 use crate::clock::{Agreement, ClockReading, Epoch};
 use crate::counter::{CONFIRM_MS, Counter, Doubt, HISTORY_INTERVALS, Limits, RegisterSample};
+use crate::gateway::METERS_FOLDER;
+use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -21,7 +24,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use wattle_client::api::HELD_NOTICE;
 use wattle_client::durable;
-use wattle_devices::{Basis, BillingRegisters};
+use wattle_devices::{Basis, BillingRegisters, Register};
 use wattle_formats::event::Reading;
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::registration::{MeterId, Ratio};
@@ -52,9 +55,9 @@ pub struct Meter {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct MeterState {
     /// A new key means a new device, because the registrar assigns each its own.
-    key: PublicKey,
+    pub(crate) key: PublicKey,
     /// The device's serial number, if it reports one.
-    serial: String,
+    pub(crate) serial: String,
     pub(crate) counter: Counter,
     /// In the order of their intervals.
     due: Vec<Due>,
@@ -77,6 +80,41 @@ pub(crate) struct MeterState {
     pub(crate) opening: Opening,
     #[serde(default)]
     pub(crate) reads: BTreeMap<u64, DailyRead>,
+}
+
+impl MeterState {
+    fn file(data_dir: &Path, meter: MeterId) -> PathBuf {
+        data_dir.join(METERS_FOLDER).join(format!("{meter}.json"))
+    }
+
+    /// What a gateway last saved about a meter, if anything.
+    pub(crate) fn stored(data_dir: &Path, meter: MeterId) -> anyhow::Result<Option<MeterState>> {
+        let file = MeterState::file(data_dir, meter);
+        let kept = match std::fs::read(&file) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            bytes => bytes.and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)),
+        };
+        kept.with_context(|| tr::tr!("cannot read {}", file.display()))
+    }
+
+    /// The register from which the gateway would continue, and a time within its interval. That is
+    /// the first held reading, or else the `current` one as the gateway counts it.
+    pub(crate) fn offered_register(
+        &self,
+        current: &Register,
+        now: Timestamp,
+    ) -> (WattHours, Timestamp) {
+        let mut queued = self.due.iter().map(|due| due.reading);
+        let held =
+            queued.find(|reading| self.held_from.is_some_and(|from| reading.interval > from));
+        match held {
+            Some(reading) => (reading.register, reading.interval.end().minus_millis(1)),
+            None => {
+                let shown = self.counter.steadied(current.energy, current.resolution_wh);
+                (self.counter.register(shown), now)
+            }
+        }
+    }
 }
 
 /// What must be undone if the clock turns out to be wrong.
@@ -159,8 +197,8 @@ pub(crate) fn lacks_pairing(profile: Option<&str>) -> bool {
 pub enum MeterError {
     /// The total is implausible after the previous one.
     #[error(
-        "{0}; record a reset with wattle registrar meter-reset, or a replacement with wattle \
-         registrar meter-replace"
+        "{0}; if that lasts, add the device again (wattle meter add), and let the office adopt it \
+         (wattle metering adopt)"
     )]
     Doubt(#[from] Doubt),
     /// The counter does not follow the device's power.
@@ -179,8 +217,8 @@ pub enum MeterError {
     /// The counter stands still while power flows in its direction and the opposite one advances.
     #[error(
         "the energy counter stands still while the opposite one advances, so no readings are \
-         signed; compare both with the display, and use the profile's variant that swaps import \
-         and export, or set power_multiplier = -1 if only the sign is wrong"
+         signed; compare both with the display, and swap import and export in the profile or \
+         with its variant, or set power_multiplier = -1 if only the sign is wrong"
     )]
     OppositeCounter,
     /// A SmartLogger's meter is read with a variant that contradicts it.
@@ -223,9 +261,8 @@ pub enum MeterError {
     NeedsConnectionMeter,
     /// A device with another serial number responds.
     #[error(
-        "found device {there}, expected {known}; if it was replaced, register a new key (wattle \
-         registrar meter-replace), otherwise delete {}",
-        file.display()
+        "found device {there}, expected {known}; if it was replaced, add it (wattle meter add), and \
+         let the office adopt it (wattle metering adopt)"
     )]
     Exchanged {
         /// The stored serial number.
@@ -396,7 +433,9 @@ impl Meter {
             confirm_ms: self.confirm_ms,
         };
         let awaited = self.kept.counter.unconfirmed_since();
-        let taken = self.kept.counter.sample(sample, limits);
+        let total = self.kept.counter.steadied(sample.total, resolution_wh);
+        let sample = RegisterSample { total, ..*sample };
+        let taken = self.kept.counter.sample(&sample, limits);
         self.is_dirty |= self.kept.counter.unconfirmed_since() != awaited;
         if let Some(since) = self.kept.counter.broken_at.take() {
             self.hold_for_jump(since);

@@ -13,6 +13,7 @@ use std::io::{self, IsTerminal as _, Write as _};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::time::{Duration, SystemTime};
 use tokio::signal::unix::{SignalKind, signal};
 use tr::tr;
 use tracing_subscriber::EnvFilter;
@@ -291,6 +292,9 @@ fn print_profile(name: Option<&str>) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// How often a running gateway looks whether a device was added.
+const OFFER_CHECK_PERIOD: Duration = Duration::from_secs(1);
+
 /// `DATA/gateway.json`.
 #[derive(Debug, Serialize)]
 struct ReadyFile {
@@ -298,15 +302,45 @@ struct ReadyFile {
     pid: u32,
 }
 
+/// Runs the gateway, and starts it again whenever `add` has changed its devices.
 async fn run(file: &Path, control_dir: Option<PathBuf>) -> anyhow::Result<()> {
+    let mut terminate = signal(SignalKind::terminate()).context("cannot listen for SIGTERM")?;
+    let mut interrupt = signal(SignalKind::interrupt()).context("cannot listen for SIGINT")?;
+    let mut is_outdated = true;
+    while std::mem::take(&mut is_outdated) {
+        let offer = Config::load(file)?.data_dir.join(add::OFFER_FILE);
+        let offered = modified(&offer);
+        let gateway = open(file, control_dir.clone()).await?;
+
+        let has_changed = async {
+            while modified(&offer) == offered {
+                tokio::time::sleep(OFFER_CHECK_PERIOD).await;
+            }
+        };
+        let stop = async {
+            tokio::select! {
+                _ = terminate.recv() => {}
+                _ = interrupt.recv() => {}
+                () = has_changed => is_outdated = true,
+            }
+        };
+        gateway.run(stop).await?;
+    }
+    Ok(())
+}
+
+fn modified(file: &Path) -> Option<SystemTime> {
+    file.metadata().and_then(|known| known.modified()).ok()
+}
+
+async fn open(file: &Path, control_dir: Option<PathBuf>) -> anyhow::Result<Gateway> {
     let config = Config {
         control_dir,
         ..Config::load(file)?
     };
     let ready_file = config.data_dir.join(READY_FILE);
-    let mut terminate = signal(SignalKind::terminate()).context("cannot listen for SIGTERM")?;
-    let mut interrupt = signal(SignalKind::interrupt()).context("cannot listen for SIGINT")?;
     let gateway = Gateway::open(config).await?;
+
     let listen = gateway.address()?;
     let pid = std::process::id();
     durable::replace(
@@ -314,13 +348,7 @@ async fn run(file: &Path, control_dir: Option<PathBuf>) -> anyhow::Result<()> {
         &serde_json::to_vec(&ReadyFile { listen, pid })?,
     )?;
     tracing::info!(%listen, "the gateway runs");
-    let stop = async {
-        tokio::select! {
-            _ = terminate.recv() => {}
-            _ = interrupt.recv() => {}
-        }
-    };
-    gateway.run(stop).await
+    Ok(gateway)
 }
 
 async fn check(file: &Path) -> anyhow::Result<()> {

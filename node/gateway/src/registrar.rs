@@ -1,9 +1,8 @@
 //! `wattle-gateway opening` and `billing`: measured values that the registrar has to enter.
 
 use crate::config::Config;
-use crate::gateway::METERS_FOLDER;
 use crate::meter::{MeterState, Opening};
-use anyhow::{Context as _, ensure};
+use anyhow::ensure;
 use std::io::{self, Write as _};
 use std::path::Path;
 use tr::tr;
@@ -12,26 +11,8 @@ use wattle_formats::registration::MeterId;
 /// The stored state of each configured meter, if it has any.
 fn meters(config: &Path) -> anyhow::Result<Vec<(MeterId, Option<MeterState>)>> {
     let config = Config::load(config)?;
-    let load = |id: &u32| {
-        let file = config
-            .data_dir
-            .join(METERS_FOLDER)
-            .join(format!("{id}.json"));
-        let kept = match std::fs::read(&file) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            bytes => bytes.and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)),
-        };
-        Ok((
-            MeterId(*id),
-            kept.with_context(|| tr!("cannot read {}", file.display()))?,
-        ))
-    };
-    config
-        .devices
-        .iter()
-        .flat_map(|device| device.meters.values())
-        .map(load)
-        .collect()
+    let load = |id| Ok((id, MeterState::stored(&config.data_dir, id)?));
+    config.meters().map(load).collect()
 }
 
 /// Prints the commands that correct opening registers.

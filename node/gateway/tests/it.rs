@@ -13,6 +13,8 @@ mod wording;
 mod failures;
 #[path = "it/outages.rs"]
 mod outages;
+#[path = "it/replacement.rs"]
+mod replacement;
 
 use std::io::Write as _;
 use std::net::{TcpListener, TcpStream};
@@ -107,7 +109,12 @@ fn test_scan_add_and_check_commands_work_on_a_simulated_inverter() {
     let registered = ["--id 4", "--kind generation", "--register 1234560Wh"];
     ended(&run(folder, &add), 0, &registered);
     assert!(folder.join("gateway/meter-4.pem").is_file());
-    wording::check_with(&ended(&run(folder, &add), 1, &[]), "4");
+    let key = std::fs::read(folder.join("gateway/meter-4.pem")).unwrap();
+    ended(&run(folder, &add), 0, &[]);
+    assert_eq!(
+        std::fs::read(folder.join("gateway/meter-4.pem")).unwrap(),
+        key
+    );
     ended(&run(folder, "check --config gateway.toml"), 0, &shown);
 }
 

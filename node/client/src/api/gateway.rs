@@ -25,6 +25,13 @@ pub struct GatewayMeter {
     pub register: WattHours,
     /// When that register was read.
     pub read_ms: Timestamp,
+    /// Whether its device has taken the place of another.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_replaced: bool,
+    /// The transformer ratio that the installer or the device states. A plant's separate meter
+    /// always has one, which can be 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ratio: Option<u32>,
 }
 
 impl GatewayMeter {
@@ -42,6 +49,8 @@ impl GatewayMeter {
             key,
             register,
             read_ms,
+            is_replaced: false,
+            ratio: None,
         }
     }
 }

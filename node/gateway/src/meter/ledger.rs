@@ -91,8 +91,7 @@ impl View {
             return true;
         };
         let is_step = |low: Reading, high: Reading| {
-            let intervals = i128::from(high.interval.0 - low.interval.0);
-            let most = i128::from((rated_w / 4).max(1)) * intervals * 105 / 100 + 1;
+            let most = most_wh(rated_w, high.interval.0 - low.interval.0);
             (0..=most).contains(&(self.cumulative(high) - self.cumulative(low)))
         };
         let (before, after) = self.neighbors(reading.interval);
@@ -116,6 +115,22 @@ impl View {
         segments.iter().zip(ends).map(energy).sum()
     }
 
+    /// Whether a held reading may end its hold. Time makes any total plausible, so it must be the
+    /// first one, or be the first after a recorded reset and fit the register that this states.
+    fn may_end_hold(&self, own: Reading, held_before: Option<Reading>, rated_w: u32) -> bool {
+        let Some(previous) = held_before else {
+            return true;
+        };
+        let index = self.segment(own.interval);
+        let restart = self.segments.get(index);
+        restart.is_some_and(|segment| {
+            let energy =
+                ratio(segment).primary(own.register) - ratio(segment).primary(segment.start);
+            let intervals = own.interval.0.saturating_sub(segment.from.0) + 1;
+            self.segment(previous.interval) != index && energy <= most_wh(rated_w, intervals)
+        })
+    }
+
     /// The reading as it fits the ledger, whose rollover count takes precedence over the counter's.
     fn fitted(&self, own: Reading, kept: &MeterState, known: &Registration) -> Option<Reading> {
         let segment = self.segment(own.interval);
@@ -124,12 +139,16 @@ impl View {
         if kept.needs_reset && before.is_some_and(|before| before.interval >= known.from) {
             return None;
         }
-        // Time makes any total plausible. Only a reset or an entered reading ends a hold.
-        if let Some(from) = kept.held_from.filter(|from| own.interval > *from)
-            && before.is_some_and(|before| before.interval <= from)
-            && self.latest() <= from
-        {
-            return None;
+        // Only a reset or an entered reading ends a hold.
+        let held_from = kept.held_from.filter(|from| own.interval > *from);
+        if let Some(from) = held_from.filter(|from| self.latest() <= *from) {
+            let queued = &kept.due;
+            let place = queued.partition_point(|due| due.reading.interval < own.interval);
+            let previous = queued[..place].last().map(|due| due.reading);
+            let held_before = previous.filter(|previous| previous.interval > from);
+            if before.is_some() || !self.may_end_hold(own, held_before, known.rated_w) {
+                return None;
+            }
         }
         let Some(start) = self.segments.get(segment).map(|segment| segment.start) else {
             return Some(own);
@@ -151,6 +170,11 @@ impl View {
             })
             .find(|reading| self.fits(*reading, known.rated_w))
     }
+}
+
+/// The most primary energy that the ledger accepts in some intervals.
+fn most_wh(rated_w: u32, intervals: u64) -> i128 {
+    i128::from((rated_w / 4).max(1)) * i128::from(intervals) * 105 / 100 + 1
 }
 
 fn ratio(segment: &RegisterSegment) -> Ratio {

@@ -43,7 +43,7 @@ fn replaced_device_is_rejected_until_the_meter_has_a_new_key() {
         .unwrap_err()
         .to_string();
     assert!(
-        error.contains("B2") && error.contains("meter-replace"),
+        error.contains("B2") && error.contains("meter add"),
         "{error}"
     );
     let mut replaced = open(folder.path(), 2);
@@ -197,6 +197,29 @@ fn readings_after_a_counter_restart_or_jump_are_held_until_a_reset_is_recorded()
         );
         assert_eq!(bench.meter.kept.held_from, None);
     }
+}
+
+#[test]
+fn inexact_reset_ends_no_hold_however_much_time_passes() {
+    let shown = |minute| 5_000_000 + 400 * (minute - 19);
+    // It is recorded for the time of the fall, or for a later one.
+    for interval in [1, 9] {
+        let mut bench = Bench::new(5_242_000);
+        bench.run(0..20, |minute| 5_242_000 + minute);
+        bench.run(20..180, shown);
+        bench.reset(START.plus(interval), 5_242_020, 0);
+        bench.poll(3 * 86_400, shown(3 * 1_440), 0, true);
+        bench.run(3 * 1_440 + 1..3 * 1_440 + 32, shown);
+        assert_eq!(bench.signed(), [(15, 5_242_015)]);
+    }
+}
+
+#[test]
+fn total_that_loses_one_step_is_unchanged() {
+    let mut bench = Bench::new(5_010);
+    bench.run(0..20, |_| 5_010);
+    bench.run(20..47, |_| 5_000);
+    assert_eq!(bench.signed(), [(15, 5_010), (30, 5_010), (45, 5_010)]);
 }
 
 #[test]
