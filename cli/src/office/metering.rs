@@ -34,18 +34,15 @@ pub(crate) fn run(
         MeteringCommand::Install(args) => install(args, &park, &registry, output),
         MeteringCommand::Adopt {
             file,
-            opening,
+            answers,
             consent,
-        } => {
-            let openings = opening.iter().copied().collect();
-            adoption::adopt(
-                &adoption::read_offer(file)?,
-                openings,
-                *consent,
-                &park,
-                output,
-            )
-        }
+        } => adoption::adopt(
+            &adoption::read_offer(file)?,
+            answers,
+            *consent,
+            &park,
+            output,
+        ),
         MeteringCommand::Amend(args) => amend(args, &park, &registry, output),
         MeteringCommand::Demand(args) => {
             billing().and_then(|_| enter_demand(args, &park, &registry, output))

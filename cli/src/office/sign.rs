@@ -202,6 +202,9 @@ impl Signer<'_> {
         let registry = self.client.registry()?;
         let mut derived = derived::missing(&self.park, &registry, &self.key)?;
         if derived.is_empty() {
+            derived = derived::gap_profiles(&self.park, &registry, &self.key)?;
+        }
+        if derived.is_empty() {
             derived = derived::shared_energy(&self.park, &registry, &self.key)?;
         }
         let derived = Some(derived)

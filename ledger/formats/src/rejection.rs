@@ -157,7 +157,7 @@ rejections! {
     217 MarketHalted "market_halted" "Trading is halted for this interval; choose another interval or wait until trading resumes.";
     218 OutsidePriceBounds "outside_price_bounds" "The limit price is outside the park's price range for this interval; choose a price between the floor and the cap.";
     219 PointEnded "point_ended" "The metering point is closed or closes before this interval; choose an earlier interval or an active point.";
-    220 MeterNeverRead "meter_never_read" "A meter at this point has sent no readings in the seven days since activation; ask the operator to get it reporting, then order again.";
+    220 MeterNeverRead "meter_never_read" "A meter at this point has never sent a reading; if its gateway has just started, order again after the next quarter hour, and otherwise ask the operator.";
     225 OutsideDelegation "outside_delegation" "The delegate key is not authorized for this metering point or interval; stay within its authorization or use your tenant key.";
     226 DelegateOrderLimit "delegate_order_limit" "The order exceeds the delegate key's per-order limit; reduce it or use your tenant key.";
     227 DelegateDayLimit "delegate_day_limit" "The order exceeds the delegate key's energy or spending limit for the delivery day; reduce it or use your tenant key.";

@@ -49,7 +49,7 @@ pub mod values;
 pub mod xlsx;
 
 pub use fields::Fields;
-pub use park::{FetchedRecords, Park, Period, Records};
+pub use park::{FetchedRecords, MeterKey, Park, Period, Records};
 
 #[doc(hidden)]
 pub use crate::compat::root::speaks_here;

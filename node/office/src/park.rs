@@ -111,6 +111,36 @@ impl<'a> Park<'a> {
     }
 }
 
+/// A current or former key of a meter.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MeterKey {
+    /// The meter.
+    pub meter: MeterId,
+    /// The key.
+    pub key: PublicKey,
+    /// Whether it was revoked or replaced.
+    pub is_revoked: bool,
+}
+
+impl MeterKey {
+    /// The meters' keys among all keys, in order. Each has the entry that registered it, its role,
+    /// and whether it is revoked.
+    pub fn among(keys: impl Iterator<Item = (u64, PublicKey, Role, bool)>) -> Vec<MeterKey> {
+        let mut keys = Vec::from_iter(keys);
+        keys.sort_by_key(|(added, ..)| *added);
+        let of_meter = |(_, key, role, is_revoked)| match role {
+            Role::Meter(meter) => Some(MeterKey {
+                meter,
+                key,
+                is_revoked,
+            }),
+            _ => None,
+        };
+        keys.into_iter().filter_map(of_meter).collect()
+    }
+}
+
 /// What planners look up. A node answers from a copy of its ledger, and the CLI asks a node.
 pub trait Records {
     /// A meter's values in a period.
@@ -134,6 +164,11 @@ pub trait Records {
     /// All registered keys.
     fn keys(&self) -> Vec<(PublicKey, Role)> {
         Vec::new()
+    }
+    /// Every key that a meter has had, in the order of their registration.
+    fn meter_keys(&self) -> Vec<MeterKey> {
+        let keys = self.keys().into_iter();
+        MeterKey::among(keys.map(|(key, role)| (0, key, role, false)))
     }
     /// The unclosed months and pending notes, if they are available.
     fn billing(&self) -> Option<BillingStatus> {

@@ -18,6 +18,7 @@ pub mod dispute;
 pub mod documents;
 pub mod factor;
 mod feed_in;
+pub mod gap_profile;
 pub(crate) mod history;
 pub mod hours;
 pub mod import;
@@ -209,6 +210,14 @@ pub enum DoubtCode {
     MisplacedEnergy,
     /// Losses are to be shared, although nothing can measure them.
     UnmeasuredLosses,
+    /// A gateway's meter is too large to be wired directly, but has no transformer ratio.
+    RatioMissing,
+    /// A gateway's meter was replaced or has restarted its count.
+    MeterRestart,
+    /// A meter's key is revoked although the meter has just reported.
+    GatewayActive,
+    /// The billing of a point's meters would begin at different times.
+    PartialOpening,
 }
 
 impl DoubtCode {

@@ -123,6 +123,13 @@ impl Records for LedgerRecords<'_> {
         all.map(|(key, record)| (*key, record.role)).collect()
     }
 
+    fn meter_keys(&self) -> Vec<crate::MeterKey> {
+        let all = self.ledger.state().registry.keys().iter();
+        crate::MeterKey::among(
+            all.map(|(key, own)| (own.added, *key, own.role, own.revoked.is_some())),
+        )
+    }
+
     fn billing(&self) -> Option<BillingStatus> {
         Some(status_of(self.ledger.state(), None, Extent::default()))
     }

@@ -6,6 +6,7 @@
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 mod it {
+    mod adoption;
     mod again;
     mod approval;
     mod billing_sheet;
@@ -16,6 +17,7 @@ mod it {
     mod doubts;
     mod effect;
     mod first_day;
+    mod gap_profile;
     mod hand_read;
     mod mistakes;
     mod office;

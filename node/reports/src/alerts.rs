@@ -325,6 +325,7 @@ impl Recipient {
     /// replacement, an asset number or a calendar, are not corrections.
     pub fn correction(&self, entry: u64, fact: Fact) -> Option<Alert> {
         let (event, correction) = match fact {
+            Fact::MeteringCorrected(own) if own.states_opening() => return None,
             Fact::MeteringCorrected(it) => match it.change {
                 MeteringChange::Meter { before, after, .. } if before == after => return None,
                 MeteringChange::Readings { meter, .. } | MeteringChange::Meter { meter, .. } => (

@@ -272,7 +272,7 @@ impl<'a> DraftReport<'a> {
             } else {
                 tr!("note: {}", what)
             });
-            if has_commands {
+            if has_commands && !self.month.is_shaped_gap(flag) {
                 document.push(Block::Command(format!("  {}", finding.mend)));
             }
         }

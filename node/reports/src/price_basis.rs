@@ -41,7 +41,7 @@ impl PriceBasis {
                 other
             ),
             PriceBasis::Earlier { month: None } => tr!(
-                "The utility's bill for {} is not entered yet, so the latest known prices apply, \
+                "The utility's prices for {} are not entered yet, so the latest known ones apply, \
                  and amounts are provisional.",
                 month
             ),

@@ -201,6 +201,14 @@ pub fn grouped(number: u128) -> String {
     text
 }
 
+/// A park in a sentence, as in `park harbor`. One that was given no name is simply called `park`.
+pub fn park(name: &str) -> String {
+    match name {
+        "park" => crate::language::tr!("this park"),
+        _ => crate::language::tr!("park {}", name),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -19,6 +19,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_office::billing_sheet::add_pending_share;
 use wattle_office::plan::approval::{self, Review, Unsigned, Warning};
 use wattle_office::plan::derive::Derived;
+use wattle_office::plan::gap_profile::GapProfiles;
 use wattle_office::plan::{pass_on, shared_energy};
 use wattle_office::records::{Notices, reconcile_drafts, registry_of};
 use wattle_reports::closing::Closing;
@@ -110,7 +111,14 @@ pub(super) fn show(
             .iter()
             .flat_map(|own| pass_on::findings(own, office));
         remarks.extend(findings);
+        remarks.extend(compare::with_trials(park, registry, |records| {
+            GapProfiles::of(month, office, records).remarks(records)
+        })?);
         warn_without_payee(&client, office, output)?;
+    }
+    // A table has no room for them.
+    if args.format == ReportFormat::Csv {
+        remarks.iter().for_each(|text| review::warn(text));
     }
     let report = DraftReport::new(&draft, month, &registry.participants, park.offset());
     let report = report.reconciled(reconciled.as_ref()).with_remarks(remarks);

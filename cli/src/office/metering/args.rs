@@ -4,14 +4,12 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
 use wattle_client::api::GATEWAY_OFFER;
-use wattle_formats::registration::MeterId;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::WattHours;
-use wattle_office::plan::adoption::Opening;
 use wattle_words::amount;
 
 use crate::shared::arguments::time_argument::Moment;
-use crate::shared::changes::adoption::stated_opening;
+use crate::shared::changes::adoption::AnswerArgs;
 use crate::shared::changes::meter_setup::args::{AmendArgs, MeterArgs, band_register};
 use crate::shared::changes::review::Consent;
 use crate::shared::client::park::WhoArgs;
@@ -22,17 +20,16 @@ pub(crate) enum MeteringCommand {
     Install(MeterArgs),
     /// Let a gateway report the listed meters that it reads
     ///
-    /// Each meter gains the gateway's key, and keeps its ID and its readings. A hand-read meter
-    /// becomes an interval meter. It asks for the opening register of a meter that was listed
-    /// without one. The command is safe to repeat.
+    /// Each meter gains the gateway's key, which ends any earlier gateway's, and keeps its ID and
+    /// its readings. A hand-read meter becomes an interval meter. The command also records a
+    /// replaced device or a restarted counter, and asks for the registers and ratios that it lacks.
+    /// It is safe to repeat.
     Adopt {
         /// The gateway's adopt.json, which `wattle meter add` writes
         #[arg(default_value = GATEWAY_OFFER)]
         file: PathBuf,
-        /// A meter's register when its billing began, such as 3=41280.5kWh; 3=unknown leaves the
-        /// energy up to now unbilled (repeatable)
-        #[arg(long, value_name = "ID=ENERGY", value_parser = stated_opening)]
-        opening: Vec<(MeterId, Opening)>,
+        #[command(flatten)]
+        answers: AnswerArgs,
         #[command(flatten)]
         consent: Consent,
     },

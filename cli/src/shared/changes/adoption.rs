@@ -1,18 +1,21 @@
-//! Lets a gateway report the office's meters, and asks for their missing opening registers.
+//! Lets a gateway report the office's meters, and asks what only the office knows about them.
 
-use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::Path;
 
+use clap::Args;
 use tr::tr;
 use wattle_client::api::{GATEWAY_OFFER, GatewayMeter};
-use wattle_formats::registration::MeterId;
-use wattle_office::plan::adoption::{self, MissingOpening, Opening};
+use wattle_files::ratio_text;
+use wattle_formats::registration::{MeterId, Ratio};
+use wattle_market::units::WattHours;
+use wattle_office::plan::adoption::{self, Answers, LastRegister, Opening, Question, Subject};
+use wattle_office::values;
 use wattle_words::amount;
 
 use crate::shared::changes::last_bill;
 use crate::shared::changes::review::{Consent, Gate};
-use crate::shared::client::park::{Park, REGISTRAR_KEY};
+use crate::shared::client::park::{Park, REGISTRAR_KEY, meter_key};
 use crate::shared::client::records::with_records;
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
@@ -41,10 +44,53 @@ pub(crate) fn read_offer(file: &Path) -> Result<Vec<GatewayMeter>, Failure> {
         .map_err(|error| Failure::file("read", file, &error.into()))
 }
 
-/// Reviews and signs the adoption. `openings` has the registers that flags have stated.
+/// The answers that a script gives.
+#[derive(Debug, Default, Args)]
+pub(crate) struct AnswerArgs {
+    /// A meter's register when its billing began, such as 3=41280.5kWh; 3=unknown leaves the
+    /// energy up to now unbilled (repeatable)
+    #[arg(long, value_name = "ID=ENERGY", value_parser = register_or_unknown)]
+    opening: Vec<(MeterId, Option<WattHours>)>,
+    /// A meter's last register before it was replaced or restarted; 3=unknown leaves the energy
+    /// since its latest reading unbilled (repeatable)
+    #[arg(long, value_name = "ID=ENERGY", value_parser = register_or_unknown)]
+    last: Vec<(MeterId, Option<WattHours>)>,
+    /// A new device's register when it was installed (repeatable) [default: the offered one]
+    #[arg(long, value_name = "ID=ENERGY", value_parser = register)]
+    start: Vec<(MeterId, WattHours)>,
+    /// A meter's transformer ratio, such as 3=400/5 (repeatable)
+    #[arg(long, value_name = "ID=RATIO", value_parser = ratio)]
+    ratio: Vec<(MeterId, Ratio)>,
+    /// Cut off a meter's earlier gateway, although it has reported within the last hour
+    /// (repeatable)
+    #[arg(long, value_name = "ID")]
+    take_over: Vec<u32>,
+}
+
+impl AnswerArgs {
+    fn answers(&self) -> Answers {
+        let mut answers = Answers::default();
+        for (meter, register) in &self.opening {
+            let opening = register.map_or(Opening::Unknown, Opening::Stated);
+            answers.openings.insert(*meter, opening);
+        }
+        for (meter, register) in &self.last {
+            let last = register.map_or(LastRegister::Unknown, LastRegister::Stated);
+            answers.last.insert(*meter, last);
+        }
+        answers.start.extend(self.start.iter().copied());
+        answers.ratios.extend(self.ratio.iter().copied());
+        answers
+            .takeovers
+            .extend(self.take_over.iter().copied().map(MeterId));
+        answers
+    }
+}
+
+/// Reviews and signs the adoption. A terminal is asked what the flags leave open.
 pub(crate) fn adopt(
     meters: &[GatewayMeter],
-    mut openings: BTreeMap<MeterId, Opening>,
+    stated: &AnswerArgs,
     consent: Consent,
     park: &Park<'_>,
     output: &mut Output<'_>,
@@ -53,15 +99,29 @@ pub(crate) fn adopt(
     let office = park.office(&registry);
     let key = park.key(REGISTRAR_KEY)?;
 
-    let mut missing = with_records(park, &registry, &key, |records| {
-        adoption::missing_openings(meters, office, records)
-    })?;
-    missing.retain(|one| !consent.yes && !openings.contains_key(&one.meter));
-    let answers = missing.iter().filter_map(|one| ask(one, park.settings));
-    openings.extend(answers);
+    let mut answers = stated.answers();
+    let directory = park.settings.data_dir()?;
+    let ids = meters.iter().map(|offered| offered.meter);
+    let without_key = ids.filter(|id| !directory.join(meter_key(*id)).exists());
+    answers.without_office_key.extend(without_key);
+
+    // A meter's last register can show that it was replaced, which raises further questions.
+    let mut asked = Vec::new();
+    let mut is_asking = !consent.yes && question::is_possible(park.settings);
+    while is_asking {
+        let mut open = with_records(park, &registry, &key, |records| {
+            adoption::questions(meters, &answers, office, records)
+        })?;
+        open.retain(|one| !asked.contains(&(one.meter, one.subject)));
+        is_asking = open.iter().any(|one| one.subject == Subject::Last);
+        for one in open {
+            ask(&one, &mut answers, park.settings);
+            asked.push((one.meter, one.subject));
+        }
+    }
 
     let plan = with_records(park, &registry, &key, |records| {
-        adoption::plan_with_openings(meters, &openings, office, records)
+        adoption::plan_with(meters, &answers, office, records)
     })??;
     Gate::with_key(park, &registry, consent, key)
         .with_question(tr!("Let the gateway report these meters?"))
@@ -74,36 +134,88 @@ pub(crate) fn adopt(
     Ok(())
 }
 
-fn ask(missing: &MissingOpening, settings: &Settings) -> Option<(MeterId, Opening)> {
-    if !question::is_possible(settings) {
-        return None;
-    }
-    inform!("{}", missing.text);
-    inform!(
-        "{}",
-        tr!("If nobody knows it, type n. The energy up to now is then not billed.")
-    );
-
-    let parse = |typed: &str| match typed {
-        "n" | "N" | "no" | "否" => Ok(Opening::Unknown),
-        _ => amount::kwh(typed).map(Opening::Stated),
+/// Adds the answer, unless the input has ended.
+fn ask(open: &Question, answers: &mut Answers, settings: &Settings) {
+    open.text.iter().for_each(|text| inform!("{text}"));
+    let meter = open.meter;
+    let known_or_not = |prompt: String| {
+        question::until_valid(settings, &prompt, |typed| match typed {
+            "n" | "N" | "no" | "否" => Ok(None),
+            _ => amount::kwh(typed).map(Some),
+        })
     };
-    let prompt = tr!("Its register at that time, in kWh as displayed:");
-    question::until_valid(settings, &prompt, parse).map(|opening| (missing.meter, opening))
+
+    match open.subject {
+        Subject::Opening => {
+            let advice =
+                tr!("If nobody knows it, type n. The energy up to now is then not billed.");
+            inform!("{advice}");
+            let typed = known_or_not(tr!("Its register at that time, in kWh as displayed:"));
+            let opening = typed.map(|known| known.map_or(Opening::Unknown, Opening::Stated));
+            answers.openings.extend(opening.map(|own| (meter, own)));
+        }
+        Subject::Last => {
+            let typed = known_or_not(tr!("The last register before that, in kWh (n if unknown):"));
+            let last = typed.map(|known| known.map_or(LastRegister::Unknown, LastRegister::Stated));
+            answers.last.extend(last.map(|own| (meter, own)));
+        }
+        Subject::Start => {
+            let prompt = tr!("The new device's register when it was installed (Enter if unknown):");
+            let start = question::until_valid(settings, &prompt, |typed| {
+                (!typed.is_empty()).then(|| amount::kwh(typed)).transpose()
+            });
+            answers
+                .start
+                .extend(start.flatten().map(|own| (meter, own)));
+        }
+        Subject::Ratio(proposed) => {
+            answers
+                .ratios
+                .extend(ask_ratio(proposed, settings).map(|own| (meter, own)));
+        }
+        _ => {
+            let prompt = tr!("Does this gateway replace that one?");
+            let is_confirmed = question::ask_yes_no(settings, &prompt) == Some(true);
+            answers.takeovers.extend(is_confirmed.then_some(meter));
+        }
+    }
 }
 
-/// Parses `3=41280.5kWh` or `3=unknown`.
-pub(crate) fn stated_opening(text: &str) -> Result<(MeterId, Opening), String> {
-    let pair = text.split_once('=');
-    let Some((Ok(meter), register)) = pair.map(|(meter, register)| (meter.parse(), register))
-    else {
-        return Err(tr!(
-            "expected a meter and its register, such as 3=41280.5kWh"
-        ));
+fn ask_ratio(proposed: Option<Ratio>, settings: &Settings) -> Option<Ratio> {
+    let prompt = match proposed {
+        Some(ratio) => tr!("Its transformer ratio (Enter for {}):", ratio_text(ratio)),
+        None => tr!("Its transformer ratio, such as 400/5 (1 if the device applies it):"),
     };
-    let opening = match register {
-        "unknown" => Opening::Unknown,
-        _ => Opening::Stated(amount::energy(register)?),
-    };
-    Ok((MeterId(meter), opening))
+    question::until_valid(settings, &prompt, |typed| match proposed {
+        Some(ratio) if typed.is_empty() => Ok(ratio),
+        _ => values::ratio(typed),
+    })
+}
+
+/// Splits `3=VALUE`.
+fn of_meter(text: &str) -> Option<(MeterId, &str)> {
+    let (meter, value) = text.split_once('=')?;
+    Some((MeterId(meter.parse().ok()?), value))
+}
+
+/// Parses `3=41280.5kWh`.
+fn register(text: &str) -> Result<(MeterId, WattHours), String> {
+    let missing = || tr!("expected a meter and its register, such as 3=41280.5kWh");
+    let (meter, value) = of_meter(text).ok_or_else(missing)?;
+    Ok((meter, amount::energy(value)?))
+}
+
+/// Parses that or `3=unknown`.
+fn register_or_unknown(text: &str) -> Result<(MeterId, Option<WattHours>), String> {
+    match of_meter(text) {
+        Some((meter, "unknown")) => Ok((meter, None)),
+        _ => register(text).map(|(meter, register)| (meter, Some(register))),
+    }
+}
+
+/// Parses `3=400/5`.
+fn ratio(text: &str) -> Result<(MeterId, Ratio), String> {
+    let missing = || tr!("expected a meter and its ratio, such as 3=400/5");
+    let (meter, value) = of_meter(text).ok_or_else(missing)?;
+    Ok((meter, values::ratio(value)?))
 }

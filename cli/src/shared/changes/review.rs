@@ -87,8 +87,8 @@ pub(crate) fn confirm_doubts(
              with --yes"
         ),
         DoubtCode::UnstatedPrices => tr!(
-            "ask the office to enter the utility's prices. Until then, give --price a limit of \
-             your own, or add --yes"
+            "ask the office to enter the utility's prices. Until then, a script needs a limit of \
+             its own instead of --price pool, or --yes"
         ),
         DoubtCode::StatedEnergy => tr!(
             "correct the row or the ratio, or add --yes to bill the readings. If a column means \

@@ -25,7 +25,7 @@ use wattle_office::plan::Refusal;
 use wattle_office::plan::correction::{self, Archive, Correction, CorrectionPlan, Pricing};
 use wattle_office::records::{Drafting, trial_with};
 use wattle_office::review::{Impact, Trial};
-use wattle_office::{Period, Records};
+use wattle_office::{MeterKey, Period, Records};
 use wattle_reports::account::Customer;
 use wattle_reports::balance::AccountSummary;
 use wattle_state::ledger::{Ledger, SignatureCheck};
@@ -293,6 +293,14 @@ impl Records for NodeRecords<'_> {
     fn keys(&self) -> Vec<(PublicKey, Role)> {
         let all = self.fetch(Client::keys).into_iter().flat_map(|it| it.keys);
         all.map(|it| (it.key, it.role)).collect()
+    }
+
+    fn meter_keys(&self) -> Vec<MeterKey> {
+        let all = self
+            .fetch(Client::keys)
+            .into_iter()
+            .flat_map(|all| all.keys);
+        MeterKey::among(all.map(|own| (own.added, own.key, own.role, own.revoked.is_some())))
     }
 
     fn billing(&self) -> Option<BillingStatus> {

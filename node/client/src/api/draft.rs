@@ -229,6 +229,30 @@ impl Draft {
     }
 }
 
+impl DraftMonth {
+    /// Whether a flag is a gap with registers on both sides. Those give its energy, so that only
+    /// the timing is estimated.
+    pub fn has_registers_around(&self, flag: &Flag) -> bool {
+        let FlagKind::Gap {
+            meter, first, last, ..
+        } = flag.kind
+        else {
+            return false;
+        };
+        let rows = self.bills.iter().flat_map(|bill| &bill.meters);
+        let own = rows.filter(|row| row.meter == meter);
+        own.filter_map(|row| row.opening.zip(row.closing))
+            .any(|(opening, closing)| opening.interval < first && last <= closing.interval)
+    }
+
+    /// Whether a flag is such a gap of a day or more, for which nobody is likely to have a file.
+    pub fn is_shaped_gap(&self, flag: &Flag) -> bool {
+        let is_long = matches!(flag.kind, FlagKind::Gap { first, last, .. }
+            if first.plus(DeliveryInterval::PER_DAY) <= last.next());
+        is_long && self.has_registers_around(flag)
+    }
+}
+
 impl Position {
     /// Gives an account the posted balance that these unbilled charges belong to. Final settlement
     /// moves money between the two, so that values from different entries must not be combined.

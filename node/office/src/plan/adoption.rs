@@ -1,30 +1,35 @@
-//! A gateway takes over meters that the office has listed.
+//! A gateway takes over meters that the office has listed, and reports what has happened to them.
 //!
-//! The device and its register stay the same, so the meter only gains a key. Its readings continue
-//! the earlier ones, and no energy can be lost or counted twice. A meter that was listed without a
-//! register has no earlier reading, so the office states its opening register.
+//! The building measures, and the office decides. `case` compares each offered meter with the
+//! ledger. Where the device and its register stay the same, the meter only changes its key, and no
+//! energy can be lost or counted twice. Every other fact is a [`Question`].
 
+mod case;
 mod opening;
+mod questions;
+mod restart;
+mod setup;
 
 pub(crate) use opening::billed_from_zero;
 pub use opening::{MissingOpening, Opening, missing_openings};
+pub use questions::{Answers, LastRegister, Question, Subject, questions};
 
 use std::collections::BTreeMap;
 
 use tr::tr;
 use wattle_client::api::GatewayMeter;
-use wattle_formats::event::{Action, Reading};
-use wattle_formats::metering::{Amendment, MeterSetup};
+use wattle_formats::event::Action;
+use wattle_formats::metering::MeterSetup;
 use wattle_formats::registration::{Meter, MeterId, MeterKind, Role};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::WattHours;
 use wattle_reports::labels::meter_name;
 use wattle_words::shown;
 
-use super::history::{History, TYPED_WRONG_FACTOR};
 use super::tenancy::LATEST;
 use super::{Doubt, DoubtCode, Plan, Refusal};
 use crate::{Park, Records, directory};
-use opening::{missing_opening, opening_doubt, state_opening};
+use case::{Case, Offer};
+use opening::{Openings, opening_doubt};
 
 /// Binds each listed meter to the gateway's key. A repeated plan has only what is still missing.
 ///
@@ -35,56 +40,169 @@ pub fn plan(
     park: Park<'_>,
     records: &dyn Records,
 ) -> Result<Plan, Refusal> {
-    plan_with_openings(meters, &BTreeMap::new(), park, records)
+    plan_with(meters, &Answers::default(), park, records)
 }
 
 /// The same, with the office's answers to [`missing_openings`].
 ///
 /// # Errors
-/// Those of [`plan`], and an opening register that cannot be that meter's.
+/// Those of [`plan_with`].
 pub fn plan_with_openings(
     meters: &[GatewayMeter],
     openings: &BTreeMap<MeterId, Opening>,
     park: Park<'_>,
     records: &dyn Records,
 ) -> Result<Plan, Refusal> {
-    let is_offered = |id: &&MeterId| meters.iter().any(|offered| offered.meter == **id);
-    if let Some(id) = openings.keys().find(|id| !is_offered(id)) {
-        let what = tr!("the gateway does not read meter {}", id);
-        return Err(Refusal::new(what, tr!("correct {}", "--opening")));
+    let answers = Answers {
+        openings: openings.clone(),
+        ..Answers::default()
+    };
+    plan_with(meters, &answers, park, records)
+}
+
+/// The same, with the office's answers to [`questions()`].
+///
+/// # Errors
+/// Those of [`plan`], an answer that cannot be that meter's, and a missing one without which a
+/// meter would be billed wrongly or silenced.
+pub fn plan_with(
+    meters: &[GatewayMeter],
+    answers: &Answers,
+    park: Park<'_>,
+    records: &dyn Records,
+) -> Result<Plan, Refusal> {
+    answers.check_meters(meters)?;
+    let offers = Offer::all(meters, answers, park, records);
+    let mut plan = Plan::default();
+    for unlisted in meters
+        .iter()
+        .filter(|meter| kind_of(meter.meter, park).is_none())
+    {
+        plan.notes.push(tr!(
+            "Meter {} is not listed. Add it to the tenant list, and repeat this command.",
+            unlisted.meter
+        ));
     }
 
-    let keys = records.keys();
-    let mut plan = Plan::default();
-
-    for offered in meters {
-        let id = offered.meter;
-        let Some((_, kind, _)) = directory::devices(park).find(|it| it.0 == id) else {
-            plan.notes.push(tr!(
-                "Meter {} is not listed. Add it to the tenant list, and repeat this command.",
-                id
-            ));
-            continue;
-        };
-        check_kind(offered, kind, park)?;
-
-        let role = Role::Meter(id);
-        let is_adopted = keys.contains(&(offered.key, role));
-        if let Some(opening) = openings.get(&id) {
-            state_opening(offered, *opening, park, records, &mut plan)?;
-        } else if let Some(missing) = missing_opening(offered, park, records) {
-            plan.doubts.push(opening_doubt(offered, &missing, park));
-        } else if !is_adopted {
-            compare_register(offered, park, records, &mut plan);
+    let openings = Openings::of(&offers, answers, park, records, &mut plan);
+    for offer in &offers {
+        plan.doubts.extend(kind_doubt(offer, park)?);
+        plan.doubts.extend(twin_doubt(offer, meters, park));
+        match offer.case {
+            Case::Revoked => return Err(revoked(offer, park)),
+            Case::Outdated => return Err(outdated(offer, park)),
+            Case::Replaced | Case::Reset => {
+                restart::plan(offer, answers, park, records, &mut plan)?;
+            }
+            Case::Unchanged | Case::First | Case::NewGateway => {
+                let ratio = setup::state_ratio(offer, answers, park, records, &mut plan);
+                if !openings.state(offer, ratio, park, records, &mut plan)? {
+                    describe_register(offer, park, &mut plan);
+                }
+                change_key(offer, answers, park, &mut plan)?;
+                plan.actions
+                    .extend(setup::end_hand_readings(offer.id(), ratio, park));
+            }
         }
-
-        if !is_adopted {
-            let key = offered.key;
-            plan.actions.push(Action::AddKey { key, role });
-        }
-        plan.actions.extend(end_hand_readings(id, park));
     }
     Ok(plan)
+}
+
+fn kind_of(meter: MeterId, park: Park<'_>) -> Option<MeterKind> {
+    directory::devices(park).find_map(|(id, kind, _)| (id == meter).then_some(kind))
+}
+
+/// Shows how a new key's register relates to the ledger's.
+fn describe_register(offer: &Offer, park: Park<'_>, plan: &mut Plan) {
+    if let Some(missing) = &offer.missing_opening {
+        plan.doubts.push(opening_doubt(&offer.meter, missing, park));
+    } else if offer.case != Case::Unchanged {
+        plan.show(offer.label(park), offer.comparison(park));
+        plan.doubts.extend(offer.use_doubt(park));
+    }
+}
+
+/// A meter has one gateway, so a new key ends the earlier ones.
+fn change_key(
+    offer: &Offer,
+    answers: &Answers,
+    park: Park<'_>,
+    plan: &mut Plan,
+) -> Result<(), Refusal> {
+    if offer.case != Case::Unchanged {
+        let role = Role::Meter(offer.id());
+        let key = offer.meter.key;
+        plan.actions.push(Action::AddKey { key, role });
+    }
+    if offer.earlier_keys.is_empty() {
+        return Ok(());
+    }
+
+    let label = offer.label(park);
+    if offer.case == Case::NewGateway && offer.has_just_reported(park) {
+        let what = questions::activity_text(offer, park);
+        if !answers.takeovers.contains(&offer.id()) {
+            let remedy = tr!(
+                "check the ID. If this gateway does replace the other, add --take-over {}",
+                offer.id()
+            );
+            return Err(Refusal::new(
+                what.trim_end_matches(['.', '。']).to_owned(),
+                remedy,
+            ));
+        }
+        let doubt = Doubt::blocking_doubt(DoubtCode::GatewayActive, what);
+        plan.doubts.push(doubt.of_meter(offer.id()));
+    }
+
+    plan.notes.push(tr!(
+        "{} has another gateway from now on. The earlier one's key is revoked.",
+        label
+    ));
+    let revocations = offer.earlier_keys.iter();
+    plan.actions
+        .extend(revocations.map(|key| Action::RevokeKey { key: *key }));
+    Ok(())
+}
+
+fn revoked(offer: &Offer, park: Park<'_>) -> Refusal {
+    Refusal::new(
+        tr!("this file's key for {} was revoked", offer.label(park)),
+        tr!(
+            "use the file of the meter's current gateway. To return to this gateway, repeat its \
+             wattle meter add with --new-key"
+        ),
+    )
+}
+
+fn outdated(offer: &Offer, park: Park<'_>) -> Refusal {
+    Refusal::new(
+        tr!(
+            "{0} has been read since this file was made: {1}",
+            offer.label(park),
+            offer.comparison(park)
+        ),
+        tr!(
+            "check the ID. If the device was replaced, stop the earlier gateway, and repeat wattle \
+             meter add with --new-key"
+        ),
+    )
+}
+
+/// One device that was added under two IDs would be billed twice.
+fn twin_doubt(offer: &Offer, all: &[GatewayMeter], park: Park<'_>) -> Option<Doubt> {
+    let register = offer.meter.register;
+    let is_twin = |other: &&GatewayMeter| other.meter != offer.id() && other.register == register;
+    let is_new = offer.case != Case::Unchanged && register != WattHours::ZERO;
+    let twin = all.iter().find(is_twin).filter(|_| is_new)?;
+
+    let text = tr!(
+        "{0} shows the same {1} as meter {2}, so one device was probably added twice.",
+        offer.label(park),
+        shown::energy(register),
+        twin.meter
+    );
+    Some(Doubt::blocking_doubt(DoubtCode::SecondMeter, text).of_meter(offer.id()))
 }
 
 /// Questions a new meter if its point has one of the same kind, because both would be billed.
@@ -111,91 +229,30 @@ pub(super) fn second_meter_doubt(first: MeterId) -> Doubt {
     Doubt::question(DoubtCode::SecondMeter, text)
 }
 
-fn check_kind(offered: &GatewayMeter, listed: MeterKind, park: Park<'_>) -> Result<(), Refusal> {
+/// A plant's own meter counts its output as an import or an export, but so does a mistyped ID's.
+fn kind_doubt(offer: &Offer, park: Park<'_>) -> Result<Option<Doubt>, Refusal> {
     // A device cannot tell whether its import is a whole load.
     let is_import = |kind| matches!(kind, MeterKind::Load | MeterKind::Import);
-    if offered.kind == listed || is_import(offered.kind) && is_import(listed) {
-        return Ok(());
+    let offered = offer.meter.kind;
+    if offered == offer.kind || is_import(offered) && is_import(offer.kind) {
+        return Ok(None);
     }
 
     let what = tr!(
         "{0} measures {1}, but the gateway reads {2} for it",
-        directory::label(offered.meter, park.now, park),
-        meter_name(listed),
-        meter_name(offered.kind)
+        offer.label(park),
+        meter_name(offer.kind),
+        meter_name(offered)
     );
-    Err(Refusal::new(what, wrong_id_remedy()))
-}
-
-fn wrong_id_remedy() -> String {
-    tr!("find the ID with wattle park list meters, and add the device to the gateway again")
-}
-
-/// Shows the energy since the last reading, and doubts a register that does not continue it.
-fn compare_register(
-    offered: &GatewayMeter,
-    park: Park<'_>,
-    records: &dyn Records,
-    plan: &mut Plan,
-) {
-    let id = offered.meter;
-    let label = directory::label(id, park.now, park);
-    let read = Reading {
-        interval: DeliveryInterval::containing(offered.read_ms).min(park.now),
-        register: offered.register,
-    };
-    let Some(history) = History::load(id, read.interval, records) else {
-        return;
-    };
-
-    let last = history.known.latest;
-    let comparison = tr!(
-        "the device shows {0}, and the ledger has {1} at {2}",
-        shown::energy(read.register),
-        shown::energy(last.register),
-        park.time(last.interval.next())
-    );
-    plan.show(label.clone(), &comparison);
-
-    // A listed meter that starts later has its opening register in the future.
-    let usage = history.usage(last, read);
-    let ratio = history.ratio(last.interval);
-    let difference = ratio.primary(read.register) - ratio.primary(last.register);
-    let energy_wh = usage.map_or(difference.abs(), |it| it.energy_wh);
-    let hours = i128::from(read.interval.0.abs_diff(last.interval.0) / 4 + 2);
-    let most_wh = park.installed(id).map(|it| i128::from(it.rated_w) * hours);
-
-    if energy_wh < 0 || most_wh.is_some_and(|most| energy_wh > most) {
-        let text = tr!(
-            "{0}: {1}. Its readings would be rejected. Check the ID and the listed register, or \
-             record another device (wattle registrar meter-replace).",
-            label,
-            comparison
+    let is_plain = is_import(offered) || offered == MeterKind::Export;
+    if offer.kind != MeterKind::Generation || !is_plain {
+        let remedy = tr!(
+            "find the ID with wattle park list meters, and add the device to the gateway again"
         );
-        let doubt = Doubt::blocking_doubt(DoubtCode::OtherDevice, text);
-        plan.doubts.push(doubt.of_meter(id));
-    } else if let Some((usage, previous)) = usage.zip(history.previous(last.interval)) {
-        let doubt = usage.daily_use_doubt(previous, TYPED_WRONG_FACTOR);
-        plan.doubts.extend(doubt.map(|it| it.of_meter(id)));
+        return Err(Refusal::new(what, remedy));
     }
-}
 
-/// Makes a hand-read meter an interval meter from now on.
-fn end_hand_readings(meter: MeterId, park: Park<'_>) -> Option<Action> {
-    let installed = park.installed(meter)?;
-    let setup = Some(installed.setup(LATEST)).filter(|it| it.periodic)?;
-    let changes = installed.setups.iter().map(|it| it.0);
-    let from = changes.fold(park.next_open(), Ord::max);
-
-    Some(Action::AmendMeter(Box::new(Amendment {
-        meter,
-        from,
-        ratio: installed.ratio(from),
-        rated_w: installed.rated_w,
-        setup: MeterSetup {
-            periodic: false,
-            ..setup
-        },
-        reason: tr!("a gateway reads this meter"),
-    })))
+    let text = tr!("{}. That is right only for the plant's own meter.", what);
+    let doubt = Doubt::blocking_doubt(DoubtCode::OtherDevice, text).of_meter(offer.id());
+    Ok(Some(doubt).filter(|_| offer.case != Case::Unchanged))
 }

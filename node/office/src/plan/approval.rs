@@ -90,20 +90,16 @@ pub fn input_remarks(
 
 /// One doubt for each kind of problem. It stops a script if any of its problems does.
 fn doubts(problems: &[Warning]) -> Vec<Doubt> {
-    use DoubtCode::*;
-    let kinds = [
-        UnsignedChange,
-        AverageNotPriced,
-        OldPrices,
-        MisplacedEnergy,
-        DemandBelowMean,
-        UtilityEnergy,
-        FeedInPrice,
-        BandWithoutHours,
-        AssumedCapacity,
-        DraftWarnings,
-        FailedChecks,
-    ];
+    use DoubtCode::{DraftWarnings, FailedChecks};
+    let mut kinds = Vec::new();
+    for problem in problems {
+        if !kinds.contains(&problem.doubt) {
+            kinds.push(problem.doubt);
+        }
+    }
+    // The doubts that only count their problems come last.
+    kinds.sort_by_key(|kind| (*kind == FailedChecks, *kind == DraftWarnings));
+
     let doubt = |code| {
         let own: Vec<&Warning> = problems.iter().filter(|it| it.doubt == code).collect();
         let worst = own.iter().find(|it| it.stops).or(own.first())?;

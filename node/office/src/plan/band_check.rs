@@ -105,7 +105,12 @@ fn remedy(month: LocalMonth, park: Park<'_>) -> String {
          “holidays: deep-valley 11:00-15:00” (--hours)."
     );
     let year = LocalQuarter::of(IntervalRange::of_month(month, 0).first, 0).year;
-    if has_calendar(year, park) {
+    let mut days = IntervalRange::of_month(month, park.offset()).intervals();
+    let is_holiday = |at| park.registry.kind_of_day(at, park.offset()) == DayKind::Holiday;
+    if has_calendar(year, park) && !days.any(is_holiday) {
+        let none = tr!("The park's calendar has no holiday in {}.", month);
+        format!("{hours} {none}")
+    } else if has_calendar(year, park) {
         hours
     } else {
         format!("{hours} {}", calendar_remedy(year))

@@ -14,8 +14,9 @@ pub(crate) use bands::{left_behind, tariff_at};
 pub(crate) use planned::complete;
 
 use tr::tr;
-use wattle_client::api::{BillingStatus, MonthState, Registry};
+use wattle_client::api::{BillingStatus, InstalledMeter, MonthState, Registry};
 use wattle_formats::event::Action;
+use wattle_formats::metering::Amendment;
 use wattle_formats::record::Record;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 
@@ -68,6 +69,33 @@ fn first_unlocked(
     let unlocked = months.find(|it| it.state != MonthState::Locked);
     let start = unlocked.map_or(park.now.max(billing.from), |it| it.first);
     Some((status, start))
+}
+
+/// The amendments that make a change from an interval on. An amendment discards the later setups,
+/// so those are entered again with the same change.
+pub(crate) fn restated(
+    meter: &InstalledMeter,
+    from: DeliveryInterval,
+    reason: &str,
+    change: impl Fn(&mut Amendment),
+) -> Vec<Amendment> {
+    let later = meter.setups.iter().map(|(start, _)| *start);
+    let starts = [from]
+        .into_iter()
+        .chain(later.filter(|start| *start > from));
+    let amendment = |from| {
+        let mut amendment = Amendment {
+            meter: meter.meter,
+            from,
+            ratio: meter.ratio(from),
+            rated_w: meter.rated_w,
+            setup: meter.setup(from),
+            reason: reason.to_owned(),
+        };
+        change(&mut amendment);
+        amendment
+    };
+    starts.map(amendment).collect()
 }
 
 /// The plan that signs some derived actions.

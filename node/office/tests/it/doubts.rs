@@ -119,6 +119,9 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
         | BidTooHigh | OfferTooLow | RatioJump | PoolLimitTooHigh => return None,
         UnstatedPrices => super::price_basis::contract_in(pick("shaanxi", "shanghai")),
         MisplacedEnergy => super::utility_bill::bands::with_deep_valley(is_wrong),
+        RatioMissing | MeterRestart | GatewayActive | PartialOpening => {
+            super::adoption::doubtful(code, is_wrong)
+        }
         UnmeasuredLosses => super::billing_sheet::surroundings::sharing_losses(pick("20", "28")),
         RowPayer => guesses("水费", pick("", "面馆")),
         ColumnRole => guesses(pick("电力管理费", "水费"), "面馆"),

@@ -3,12 +3,12 @@
 use wattle_client::api::GatewayMeter;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::keys::SigningKey;
-use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
+use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Ratio};
 use wattle_market::calendar::DayKind;
 use wattle_market::units::WattHours;
 use wattle_office::plan::adoption::{self, Opening};
 use wattle_office::plan::tenants::{self, ReadMode};
-use wattle_office::plan::{DoubtCode, Plan, Refusal};
+use wattle_office::plan::{Doubt, DoubtCode, Plan, Refusal};
 
 use super::derived_entries::corrections;
 use super::office::{MILL, MILL_METER, Office, SHOP, SHOP_METER, accepted, at, price, uniform};
@@ -45,7 +45,8 @@ fn adopted_meter_bills_each_kwh_once() {
     for mut office in [Office::before_readings(), Office::new()] {
         let plan = adopt(&office, SHOP_METER, MeterKind::Load, 6_200).unwrap();
         let reviewed = office.desk().review(plan);
-        assert_eq!(reviewed.doubts(), []);
+        let codes = Vec::from_iter(reviewed.doubts().iter().map(|doubt| doubt.code));
+        assert_eq!(codes, [DoubtCode::RatioMissing]);
         office.sign(&reviewed);
         assert_eq!(
             adopt(&office, SHOP_METER, MeterKind::Load, 6_200)
@@ -121,9 +122,10 @@ fn report_december(office: &mut Office) {
 }
 
 fn open_at(office: &Office, meters: &[GatewayMeter], opening: Opening) -> Result<Plan, Refusal> {
-    let openings = [(MeterId(1), opening)].into();
-    office
-        .at_counter(|park, records| adoption::plan_with_openings(meters, &openings, park, records))
+    let mut answers = adoption::Answers::default();
+    answers.openings.insert(MeterId(1), opening);
+    answers.ratios.insert(MeterId(1), Ratio::ONE);
+    office.at_counter(|park, records| adoption::plan_with(meters, &answers, park, records))
 }
 
 #[test]
@@ -147,10 +149,7 @@ fn adopted_meter_is_billed_from_the_stated_opening_register() {
         let tenant = office.desk().id("warehouse");
         assert_eq!(fen(&office, tenant, "2026-12"), kwh * 80);
         assert!(!office.approval_stops().contains(&FROM_ZERO.to_owned()));
-
-        // It decides the bill, so the tenant and the regulator see who stated it.
-        let reason = "the opening register of a gateway's meter";
-        assert_eq!(corrections(&office), [reason]);
+        assert_eq!(corrections(&office), [""; 0]);
     }
 }
 
@@ -159,7 +158,7 @@ fn blank_opening_register_stops_the_adoption_and_then_the_approval_until_it_is_s
     let (mut office, meters) = warehouse();
     let plan = office.at_counter(|park, records| adoption::plan(&meters, park, records));
     let reviewed = office.desk().review(plan.unwrap());
-    let [doubt] = reviewed.doubts() else {
+    let [_ratio, doubt] = reviewed.doubts() else {
         panic!("{:?}", reviewed.doubts());
     };
     assert!(doubt.is_probably_wrong && doubt.code == DoubtCode::OpeningAtZero);
@@ -167,6 +166,9 @@ fn blank_opening_register_stops_the_adoption_and_then_the_approval_until_it_is_s
     office.sign(&reviewed);
     report_december(&mut office);
     assert!(office.approval_stops().contains(&FROM_ZERO.to_owned()));
+    let doubts = office.approval_doubts();
+    let stops = |doubt: &Doubt| doubt.code == DoubtCode::OpeningAtZero && doubt.is_probably_wrong;
+    assert!(doubts.iter().any(stops), "{doubts:?}");
 
     // Both remedies work.
     let mut listed = office.clone();
@@ -179,6 +181,8 @@ fn blank_opening_register_stops_the_adoption_and_then_the_approval_until_it_is_s
         assert!(!office.approval_stops().contains(&FROM_ZERO.to_owned()));
         let tenant = office.desk().id("warehouse");
         assert_eq!(fen(&office, tenant, "2026-12"), 3_720 * 80);
+        // The meter's energy was recorded already, so this is a correction.
+        assert_eq!(corrections(&office).len(), 1);
     }
 }
 

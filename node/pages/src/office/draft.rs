@@ -112,6 +112,9 @@ pub fn render_with(
         @for text in review.reconciliation.iter().flat_map(|it| pass_on::findings(it, park)) {
             div data-finding { (message(Tone::Warn, &text)) }
         }
+        @for text in unsigned.remarks() {
+            div data-remark { (message(Tone::Neutral, &super::sentence(text))) }
+        }
         (waiting::watch(unsigned.request_count()))
         @if has_warnings { (checks) }
         section #approval {

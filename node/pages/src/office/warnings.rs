@@ -85,7 +85,7 @@ fn item(flag: &Flag, draft: &DraftMonth, park: Park<'_>) -> Markup {
                 b { (name(tenant)) }
             }
             p { (sentence(&with_meter_number(describe(flag.kind, park.offset()), meter, park))) }
-            @if draft.status.state != MonthState::Locked {
+            @if draft.status.state != MonthState::Locked && !draft.is_shaped_gap(flag) {
                 @if let Some((address, label)) = &link { a href=(address) { (label) } }
                 @if needs_registrar || link.is_none() { p.soft {
                     (tr!("The registrar finds the remedy with wattle billing draft."))

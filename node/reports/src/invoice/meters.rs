@@ -436,6 +436,7 @@ fn profile(meter: &BilledMeter) -> String {
         (Some("flat") | None, _) => tr!("flat load"),
         (Some("day-shift"), _) => tr!("day-shift"),
         (Some("night-shift"), _) => tr!("night-shift"),
+        (Some("measured"), _) => tr!("measured days"),
         (Some(other), _) => other.to_owned(),
     }
 }

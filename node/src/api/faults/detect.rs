@@ -27,10 +27,14 @@ use crate::panics;
 const KEY_NOTICE_MS: u64 = 14 * 24 * 3_600_000;
 /// An election, and collecting signatures again after a restart, take less than this.
 const SETTLING_TIME: Duration = Duration::from_secs(5);
+/// How long a newly registered machine may take to answer.
+const JOINING_TIME: Duration = Duration::from_secs(30);
 
 /// What one detection leaves for the next.
 #[derive(Default)]
 pub(super) struct DetectorState {
+    /// Each member, with the time of its registration while it is joining.
+    members: Mutex<BTreeMap<NodeId, Option<Instant>>>,
     /// Since when each of this node's conditions has held.
     since: Mutex<BTreeMap<FaultCode, Instant>>,
     settings: Mutex<Option<SettingsFaults>>,
@@ -99,6 +103,9 @@ pub(super) async fn of_this_node(api: &Api) -> Result<Detection, Failure> {
                 Link::PeerMissing => missing.push(id),
             }
         }
+        let joining = api.faults.detection.joining(&members, &answering);
+        missing.retain(|id| !joining.contains(id));
+
         Detection {
             health: Health {
                 faults,
@@ -121,6 +128,17 @@ pub(super) fn internal_error(api: &Api) -> Option<Fault> {
 }
 
 impl DetectorState {
+    /// The members that have just been registered, and whose machines are still starting.
+    fn joining(&self, members: &[NodeRecord], answering: &[NodeId]) -> Vec<NodeId> {
+        let mut known = self.members.lock().unwrap_or_else(PoisonError::into_inner);
+        let registered = (!known.is_empty()).then(Instant::now);
+        for member in members {
+            let since = known.entry(member.id).or_insert(registered);
+            since.take_if(|at| answering.contains(&member.id) || at.elapsed() > JOINING_TIME);
+        }
+        Vec::from_iter(known.iter().filter_map(|(id, since)| since.map(|_| *id)))
+    }
+
     /// Removes and returns a missing leader or seal that may still be part of normal operation.
     fn take_brief(&self, faults: &mut Vec<Fault>) -> Vec<Fault> {
         let mut since = self.since.lock().unwrap_or_else(PoisonError::into_inner);

@@ -31,6 +31,7 @@ use context::OfficeContext;
 use wattle_formats::browser::{Authority, Permission};
 use wattle_formats::edition::EDITIONS;
 use wattle_office::plan::approval::{Review, Unsigned};
+use wattle_office::plan::gap_profile::GapProfiles;
 use wattle_office::plan::{Plan, derive, note};
 
 type Page = Result<Response, Failure>;
@@ -141,13 +142,20 @@ async fn review(context: OfficeContext) -> Page {
     let requests = requests::waiting(&context.api).await?;
     context
         .page(move |context| {
-            let derived = derive::due(context.park(), &context.records());
+            let mut derived = derive::due(context.park(), &context.records());
+            let mut remarks = Vec::new();
+            if let Some(draft) = drafted.month(context.month().month) {
+                let profiles = GapProfiles::of(draft, context.park(), &context.records());
+                let permits = |action: &_| context.browser().is_some() && context.permits(action);
+                remarks = profiles.add_signable(&mut derived, permits);
+            }
+
             let review = Review {
                 reconciliation: reconciliation.as_ref(),
                 edition: context.ledger.edition(EDITIONS),
             };
             let month = (context.month().month, &drafted);
-            let unsigned = Unsigned::new(&requests, &derived);
+            let unsigned = Unsigned::new(&requests, &derived).with_remarks(&remarks);
             let due = drafted.month(month.0);
             let due = due.map_or_else(Vec::new, |it| {
                 unsigned.derived_for(it, review, context.park())

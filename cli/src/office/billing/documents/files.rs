@@ -92,6 +92,12 @@ pub(super) fn notices(
         ));
     }
 
+    let basis =
+        wattle_office::price_basis::of_bills(None, notices.month, park.office(&books.registry));
+    if let Some(text) = basis.sentence(notices.month) {
+        inform!("{}", tr!("warning: {}", text));
+    }
+
     let mut written = WrittenFiles::start(args, notices.month)?;
     written.withheld = notices.withheld;
     written.add_bills("notice-", &bills)?;

@@ -1,6 +1,5 @@
 //! The meters of a building that joins: what its gateway must be told, and their adoption.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -108,7 +107,7 @@ pub(super) fn adopt(
 
     let adopted = adoption::adopt(
         &offered,
-        BTreeMap::new(),
+        &adoption::AnswerArgs::default(),
         Consent::new(false, false),
         &park,
         &mut Output::new(false, io::stderr()),

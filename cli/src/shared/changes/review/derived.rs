@@ -4,10 +4,12 @@
 use std::io;
 
 use tr::tr;
-use wattle_client::api::{MonthState, Registry};
+use wattle_client::Client;
+use wattle_client::api::{DraftMonth, MonthState, Registry};
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::Role;
 use wattle_office::plan::derive::{self, Derived};
+use wattle_office::plan::gap_profile::GapProfiles;
 use wattle_office::plan::shared_energy;
 use wattle_words::text::printable;
 
@@ -51,8 +53,33 @@ pub(crate) fn missing(
     })
 }
 
-/// What the oldest unclosed month lacks of its shared energy. That takes a draft, so only the
-/// approval and `wattle sign` look for it.
+/// The profiles that the oldest open month's long gaps lack. Like its shared energy, they take a
+/// draft, so only the approval and `wattle sign` look for them.
+pub(crate) fn gap_profiles(
+    park: &Park<'_>,
+    registry: &Registry,
+    key: &SigningKey,
+) -> Result<Vec<Derived>, Failure> {
+    if registry.billing.is_none() {
+        return Ok(Vec::new());
+    }
+    let Some(draft) = oldest_open(&park.private_client(key.clone()))? else {
+        return Ok(Vec::new());
+    };
+    with_records(park, registry, key, |records| {
+        GapProfiles::of(&draft, park.office(registry), records).due
+    })
+}
+
+fn oldest_open(client: &Client) -> Result<Option<DraftMonth>, Failure> {
+    let mut months = client
+        .draft(None)?
+        .into_iter()
+        .flat_map(|draft| draft.months);
+    Ok(months.find(|month| month.status.state == MonthState::Open))
+}
+
+/// What that month lacks of its shared energy.
 pub(crate) fn shared_energy(
     park: &Park<'_>,
     registry: &Registry,
@@ -63,8 +90,7 @@ pub(crate) fn shared_energy(
         return Ok(Vec::new());
     }
     let client = park.private_client(key.clone());
-    let mut months = client.draft(None)?.into_iter().flat_map(|it| it.months);
-    let Some(draft) = months.find(|it| it.status.state == MonthState::Open) else {
+    let Some(draft) = oldest_open(&client)? else {
         return Ok(Vec::new());
     };
     let reconciled = client.reconciliation(draft.status.month)?;
@@ -79,10 +105,17 @@ pub(crate) fn complete(park: &Park<'_>, key: &SigningKey) -> Result<Vec<Derived>
     })
 }
 
-/// The same before an approval, which also needs the month's shared energy.
+/// The same before an approval, which also needs the gaps' profiles and the shared energy.
 pub(crate) fn complete_month(park: &Park<'_>, key: &SigningKey) -> Result<Vec<Derived>, Failure> {
     let waiting = complete(park, key)?;
     if waiting.is_empty() {
+        let unsigned = sign(park, key, &|registry, reader| {
+            gap_profiles(park, registry, reader)
+        })?;
+        for profile in unsigned {
+            warn(&tr!("this still waits for wattle sign: {}", profile.text));
+        }
+
         // The approval's problems name it if it stays unsigned.
         sign(park, key, &|registry, reader| {
             shared_energy(park, registry, reader)

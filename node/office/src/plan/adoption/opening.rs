@@ -1,5 +1,7 @@
 //! The opening register of a meter that was listed without one.
 
+use std::collections::BTreeMap;
+
 use tr::tr;
 use wattle_client::api::{DraftMonth, GatewayMeter};
 use wattle_formats::bill::BilledMeter;
@@ -10,6 +12,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 use wattle_words::shown;
 
+use super::Answers;
+use super::case::Offer;
 use crate::plan::{Doubt, DoubtCode, Plan, Refusal, Usage};
 use crate::{Park, Records, directory};
 
@@ -47,7 +51,7 @@ pub fn missing_openings(
 }
 
 /// The first interval of a meter's billing.
-fn start_of(meter: MeterId, park: Park<'_>) -> Option<DeliveryInterval> {
+pub(super) fn start_of(meter: MeterId, park: Park<'_>) -> Option<DeliveryInterval> {
     let own = park.registry.meters.iter().map(|own| (own.id, own.from));
     let main = park.registry.boundary.iter();
     let mut all = own.chain(main.map(|main| (main.id, main.from)));
@@ -102,44 +106,167 @@ pub(super) fn opening_doubt(
     doubt.of_meter(missing.meter)
 }
 
-/// Replaces an opening register of 0, also after the gateway's first readings.
-pub(super) fn state_opening(
+/// What the adoption does to each meter's opening register.
+pub(super) struct Openings(BTreeMap<MeterId, Decision>);
+
+#[derive(Clone, Copy)]
+enum Decision {
+    Answered(Opening),
+    /// It starts from the gateway's reading, because another meter of its point does.
+    Restarted,
+    /// It was decided together with such a meter.
+    Settled,
+}
+
+impl Openings {
+    /// An unknown opening restarts its whole point. Otherwise a tenant would pay for the load that
+    /// its own roof had supplied.
+    pub(super) fn of(
+        offers: &[Offer],
+        answers: &Answers,
+        park: Park<'_>,
+        records: &dyn Records,
+        plan: &mut Plan,
+    ) -> Openings {
+        let answered = answers.openings.iter();
+        let mut all =
+            BTreeMap::from_iter(answered.map(|(id, own)| (*id, Decision::Answered(*own))));
+        let is_unknown = |id: MeterId| answers.openings.get(&id) == Some(&Opening::Unknown);
+
+        for unknown in offers.iter().filter(|offer| is_unknown(offer.id())) {
+            let recorded = recorded_opening(unknown.id(), park, records);
+            let is_pending = recorded.is_some_and(|register| register != unknown.read.register);
+            let point = directory::point_at(unknown.id(), park.now, park);
+            let others = point.into_iter();
+            let others = others.flat_map(|row| directory::meters_of(row.point.id, park.now, park));
+
+            for other in others.filter(|id| !is_unknown(*id)) {
+                let offer = offers.iter().find(|offer| offer.id() == other);
+                let start = start_of(other, park).unwrap_or(park.now);
+                let is_unread =
+                    |offer: &Offer| offer.latest().is_some_and(|last| last.interval < start);
+                if !is_pending {
+                    all.insert(other, Decision::Settled);
+                } else if offer.is_some_and(is_unread) {
+                    all.insert(other, Decision::Restarted);
+                } else {
+                    plan.doubts.push(partial_doubt(unknown, other, park));
+                }
+            }
+        }
+
+        let openings = Openings(all);
+        for offer in offers {
+            openings.note_restart(offer, answers, park, records, plan);
+        }
+        openings
+    }
+
+    /// Shows the energy that a restarted meter's own opening register would have billed.
+    fn note_restart(
+        &self,
+        offer: &Offer,
+        answers: &Answers,
+        park: Park<'_>,
+        records: &dyn Records,
+        plan: &mut Plan,
+    ) {
+        if !matches!(self.0.get(&offer.id()), Some(Decision::Restarted)) {
+            return;
+        }
+        let known = match answers.openings.get(&offer.id()) {
+            Some(Opening::Stated(register)) => Some(*register),
+            _ if offer.missing_opening.is_some() => None,
+            _ => recorded_opening(offer.id(), park, records),
+        };
+
+        let stated_ratio = answers.ratios.get(&offer.id()).copied();
+        let ratio = stated_ratio.unwrap_or(offer.ratio(park));
+        let mut text = tr!(
+            "{} also starts from today's register, so that all meters of its point cover the same \
+             days.",
+            offer.label(park)
+        );
+        if let Some(opening) = known {
+            let forgone_wh = ratio.primary(offer.read.register) - ratio.primary(opening);
+            let forgone = tr!(
+                "Its {} kWh so far are not billed.",
+                shown::short_kwh(forgone_wh)
+            );
+            text = format!("{text} {forgone}");
+        }
+        let doubt = Doubt::question(DoubtCode::PartialOpening, text);
+        plan.doubts.push(doubt.of_meter(offer.id()));
+    }
+
+    /// Plans a meter's opening register. Returns whether anything was decided about it.
+    pub(super) fn state(
+        &self,
+        offer: &Offer,
+        ratio: Ratio,
+        park: Park<'_>,
+        records: &dyn Records,
+        plan: &mut Plan,
+    ) -> Result<bool, Refusal> {
+        let register = match self.0.get(&offer.id()) {
+            None => return Ok(false),
+            Some(Decision::Settled) => return Ok(offer.missing_opening.is_none()),
+            Some(Decision::Answered(Opening::Stated(register))) => *register,
+            Some(Decision::Answered(Opening::Unknown) | Decision::Restarted) => offer.read.register,
+        };
+        let recorded = recorded_opening(offer.id(), park, records).unwrap_or_default();
+        if recorded == register {
+            return Ok(true);
+        }
+
+        let is_restarted = matches!(self.0[&offer.id()], Decision::Restarted);
+        if recorded != WattHours::ZERO && !is_restarted {
+            let what = tr!(
+                "{0} already has the opening register {1}",
+                offer.label(park),
+                shown::energy(recorded)
+            );
+            return Err(Refusal::new(what, tr!("correct it in the tenant list")));
+        }
+        replace_opening(&offer.meter, [recorded, register], ratio, park, plan).map(|()| true)
+    }
+}
+
+fn partial_doubt(unknown: &Offer, other: MeterId, park: Park<'_>) -> Doubt {
+    let text = tr!(
+        "{0} would start from today's register, but meter {1} of the same point is billed for the \
+         earlier days too. The bill would then be wrong. Estimate the opening register instead, \
+         or add both devices before the adoption.",
+        unknown.label(park),
+        other
+    );
+    Doubt::blocking_doubt(DoubtCode::PartialOpening, text).of_meter(unknown.id())
+}
+
+/// The register from which a meter is billed.
+fn recorded_opening(meter: MeterId, park: Park<'_>, records: &dyn Records) -> Option<WattHours> {
+    let from = start_of(meter, park).unwrap_or(park.now);
+    let known = records.registers(meter, (from.minus(1), from))?;
+    let reset = known.segments.iter().find(|part| part.last != part.start);
+    let first = known.registers.iter().chain([&known.latest]).next()?;
+    Some(reset.map_or(first.register, |part| part.start))
+}
+
+/// Replaces an opening register, also after the gateway's first readings.
+fn replace_opening(
     offered: &GatewayMeter,
-    opening: Opening,
+    [recorded, register]: [WattHours; 2],
+    ratio: Ratio,
     park: Park<'_>,
-    records: &dyn Records,
     plan: &mut Plan,
 ) -> Result<(), Refusal> {
     let meter = offered.meter;
-    let label = directory::label(meter, park.now, park);
     let from = start_of(meter, park).unwrap_or(park.now);
     let interval = from.minus(1);
-    let register = match opening {
-        Opening::Stated(register) => register,
-        Opening::Unknown => offered.register,
-    };
-
-    let known = records.registers(meter, (interval, from));
-    let recorded = known.as_ref().and_then(|known| {
-        let reset = known.segments.iter().find(|part| part.last != part.start);
-        let first = known.registers.iter().chain([&known.latest]).next()?;
-        Some(reset.map_or(first.register, |part| part.start))
-    });
-    if recorded == Some(register) {
-        return Ok(());
-    }
-    if let Some(recorded) = recorded.filter(|recorded| *recorded != WattHours::ZERO) {
-        let what = tr!(
-            "{0} already has the opening register {1}",
-            label,
-            shown::energy(recorded)
-        );
-        return Err(Refusal::new(what, tr!("correct it in the tenant list")));
-    }
 
     let read_at = DeliveryInterval::containing(offered.read_ms).min(park.now);
     if from <= read_at {
-        show_energy_since(from, register, offered, park, plan)?;
+        show_energy_since(from, register, ratio, offered, park, plan)?;
     }
     plan.actions.push(if interval < park.now {
         Action::ReviseReadings(Revision {
@@ -156,7 +283,7 @@ pub(super) fn state_opening(
         Action::ResetRegister {
             meter,
             interval: from,
-            last: WattHours::ZERO,
+            last: recorded,
             start: register,
         }
     });
@@ -167,6 +294,7 @@ pub(super) fn state_opening(
 fn show_energy_since(
     from: DeliveryInterval,
     opening: WattHours,
+    ratio: Ratio,
     offered: &GatewayMeter,
     park: Park<'_>,
     plan: &mut Plan,
@@ -183,7 +311,6 @@ fn show_energy_since(
     }
 
     let installed = park.installed(offered.meter);
-    let ratio = installed.map_or(Ratio::ONE, |installed| installed.ratio(from));
     let usage = Usage {
         energy_wh: ratio.primary(offered.register) - ratio.primary(opening),
         intervals: park.now.0 - from.0 + 1,

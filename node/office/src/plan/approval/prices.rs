@@ -73,11 +73,14 @@ fn basis_doubt(draft: &DraftMonth, park: Park<'_>) -> Option<(&'static str, Doub
 
     let basis = price_basis::of_bills(None, month, park);
     let mut text = basis.sentence(month);
-    if basis.is_unstated() && follows_bill {
-        let remedy = tr!("Enter the utility's bill, and bill at its prices (--pass-on prices).");
+    let awaits_prices = follows_bill && park.registry.awaits_utility_prices(month);
+    if basis.is_unstated() && follows_bill || awaits_prices {
+        let remedy = tr!(
+            "Enter the utility's bill with its prices, and bill at those (--price, --pass-on prices)."
+        );
         text = text.map(|sentence| format!("{sentence} {remedy}"));
     }
-    if follows_bill && park.registry.awaits_utility_prices(month) {
+    if awaits_prices {
         let doubt = Doubt::blocking_doubt(DoubtCode::OldPrices, text?);
         return Some(("draft.provisional_prices", doubt));
     }

@@ -36,6 +36,8 @@ pub struct Unsigned<'a> {
     derived: &'a [Derived],
     /// Whether the approving browser may sign the derived actions itself.
     is_signable: bool,
+    /// What the draft says about work that stops no approval.
+    remarks: &'a [String],
 }
 
 impl<'a> Unsigned<'a> {
@@ -45,6 +47,7 @@ impl<'a> Unsigned<'a> {
             requests,
             derived,
             is_signable: false,
+            remarks: &[],
         }
     }
 
@@ -55,6 +58,17 @@ impl<'a> Unsigned<'a> {
             is_signable,
             ..self
         }
+    }
+
+    /// Adds what the draft says about work that stops no approval.
+    #[must_use]
+    pub fn with_remarks(self, remarks: &'a [String]) -> Self {
+        Unsigned { remarks, ..self }
+    }
+
+    /// Those remarks.
+    pub fn remarks(self) -> &'a [String] {
+        self.remarks
     }
 
     /// The number of forms on the waiting list.
@@ -147,7 +161,7 @@ pub fn problems(
         .iter()
         .filter(|it| it.is_warning() && !is_checked(it, review))
     {
-        let severity = (DoubtCode::DraftWarnings, !is_harmless(flag, draft));
+        let severity = (DoubtCode::DraftWarnings, !draft.has_registers_around(flag));
         add(
             flag_override(month, flag),
             describe(flag.kind, park.offset()),
@@ -471,23 +485,6 @@ fn is_checked(flag: &Flag, review: Review<'_>) -> bool {
     checks
         .filter(|it| Some(it.code) == check_of(flag))
         .any(|it| it.missing.is_none())
-}
-
-/// Registers on both sides of a gap give its energy, so that only the timing is estimated.
-fn is_harmless(flag: &Flag, draft: &DraftMonth) -> bool {
-    let FlagKind::Gap {
-        meter, first, last, ..
-    } = flag.kind
-    else {
-        return false;
-    };
-    let rows = draft
-        .bills
-        .iter()
-        .flat_map(|it| &it.meters)
-        .filter(|it| it.meter == meter);
-    rows.filter_map(|it| it.opening.zip(it.closing))
-        .any(|(opening, closing)| opening.interval < first && last <= closing.interval)
 }
 
 fn flag_override(month: LocalMonth, flag: &Flag) -> Override {

@@ -1,13 +1,16 @@
 //! What a clerk opens before an approval: the checklist, the draft with its bills, and the planner.
 
 use wattle_checks::draft;
+use wattle_client::api::DraftMonth;
 use wattle_client::api::{BackupStatus, Draft, Extent};
 use wattle_formats::edition::EDITIONS;
 use wattle_formats::event::Action;
 use wattle_market::interval::LocalMonth;
 use wattle_office::Fields;
 use wattle_office::checklist::Month;
+use wattle_office::plan::Doubt;
 use wattle_office::plan::documents::BillSource;
+use wattle_office::plan::gap_profile::GapProfiles;
 use wattle_office::plan::{approval, derive};
 use wattle_office::records::{reconcile_drafts, status_of};
 use wattle_pages::office::checklist::Checklist;
@@ -69,6 +72,39 @@ impl Office {
             approvals.extend(plan.actions.pop());
         }
         (draft, approvals)
+    }
+
+    fn oldest_reviewed(&self) -> DraftMonth {
+        let months = self.state().clone().into_draft();
+        draft::review(self.state(), &months, Extent::default())
+            .months
+            .remove(0)
+    }
+
+    /// The doubts that a script meets when it approves the oldest open month.
+    pub(crate) fn approval_doubts(&self) -> Vec<Doubt> {
+        let review = approval::Review {
+            reconciliation: None,
+            edition: self.ledger().edition(EDITIONS),
+        };
+        let open = self.oldest_reviewed();
+        let plan = self.at_counter(|park, _| approval::approve(&open, review, &[], park));
+        plan.unwrap().doubts
+    }
+
+    /// What follows from that month's long gaps, and what its draft says about them.
+    pub(crate) fn gap_profiles(&self) -> (GapProfiles, Vec<String>) {
+        let desk = self.desk();
+        let profiles = GapProfiles::of(&self.oldest_reviewed(), desk.park(), &desk.records());
+        let remarks = profiles.remarks(&desk.records());
+        (profiles, remarks)
+    }
+
+    /// Signs those profiles, as an approval does.
+    pub(crate) fn shape_gaps(&mut self) {
+        let reviewed = self.desk().review(derive::plan(&self.gap_profiles().0.due));
+        assert_eq!(reviewed.doubts(), []);
+        self.sign_alone(&reviewed);
     }
 
     /// The action that approves a month, as its planner gives it after the month's pages.

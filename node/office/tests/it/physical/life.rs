@@ -17,8 +17,12 @@ pub(super) type Place = (usize, usize);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Change {
     /// The office lists the site, which is billed from another time. Its gateway's meters have
-    /// counted this much before.
-    Added { from: usize, start_wh: i64 },
+    /// counted this much before, although nobody may know that.
+    Added {
+        from: usize,
+        start_wh: i64,
+        is_known: bool,
+    },
     /// Another device takes the meter's place, and counts nothing in that interval.
     Replaced { start_wh: i64, ratio: i64 },
     /// The device's count falls to zero.
@@ -80,7 +84,7 @@ impl Life {
     pub(super) fn random(park: &mut Park, seed: u64) -> Life {
         let mut random = Random(!seed);
         let mut life = Life::default();
-        life.add_site(park, seed % 3 == 1, &mut random);
+        life.add_site(park, seed, &mut random);
 
         for number in 0..EVENTS {
             let kind = (seed as usize + number) % 5;
@@ -122,8 +126,9 @@ impl Life {
         life
     }
 
-    /// Lets a site without neighbors behind it move in later. It is listed before or after that.
-    fn add_site(&mut self, park: &mut Park, is_early: bool, random: &mut Random) {
+    /// Lets a site without neighbors behind it move in later. It is listed before or after that,
+    /// and its gateway can come days later.
+    fn add_site(&mut self, park: &mut Park, seed: u64, random: &mut Random) {
         use Layout::{Load, LoadAndRoof, TwoWay};
         let mut sites = park.sites.iter();
         let site = sites.position(|site| matches!(site.layout, Load | TwoWay | LoadAndRoof));
@@ -131,19 +136,27 @@ impl Life {
 
         let from = awkward_time(random).min(READING_DAYS[MONTHS] - DAY);
         let delay = *random.one_of(&[0, 2, 40]);
-        let at = if is_early {
-            from.saturating_sub(DAY)
-        } else {
-            from + delay
+        let has_gateway = !park.sites[site].meters[0].is_hand_read;
+        let at = match seed % 3 {
+            1 => from.saturating_sub(DAY),
+            2 if has_gateway => from + delay + 3 * DAY,
+            _ => from + delay,
         };
+
+        // An unknown opening leaves everything up to the adoption unbilled, at the whole site.
+        let is_known = !has_gateway || seed % 3 == 1 || seed % 4 < 2;
         for meter in &mut park.sites[site].meters {
-            meter.curve[..from].fill(0);
+            meter.curve[..if is_known { from } else { at + 1 }].fill(0);
         }
         let start_wh = random.between(1, 9_000_000) as i64;
         self.0.push(Event {
             at,
             place: (site, 0),
-            change: Change::Added { from, start_wh },
+            change: Change::Added {
+                from,
+                start_wh,
+                is_known,
+            },
         });
     }
 
@@ -174,7 +187,7 @@ impl Life {
     /// When a site is listed, when its billing begins, and its gateway's opening registers.
     pub(super) fn addition(&self, site: usize) -> Option<(usize, usize, i64)> {
         self.0.iter().find_map(|event| match event.change {
-            Change::Added { from, start_wh } if event.place.0 == site => {
+            Change::Added { from, start_wh, .. } if event.place.0 == site => {
                 Some((event.at, from, start_wh))
             }
             _ => None,
@@ -193,7 +206,12 @@ impl Life {
             Change::Silent { until } => Some(event.at + 1..until + 1),
             _ => None,
         };
-        own.filter_map(silence).collect()
+        // A late gateway has no readings of the days before it.
+        let late = self
+            .addition(place.0)
+            .filter(|(at, from, _)| *at >= from + DAY);
+        let before = late.map(|(at, from, _)| from + 1..at + 1);
+        own.filter_map(silence).chain(before).collect()
     }
 
     /// A meter's display at the start of each interval, before any event at that time.

@@ -47,9 +47,13 @@ impl Clerk<'_> {
         let Event { place, .. } = event;
         let last = self.displays[&place][event.at];
         match event.change {
-            Change::Added { from, start_wh } => {
+            Change::Added {
+                from,
+                start_wh,
+                is_known,
+            } => {
                 self.import_list(from, |site| site == place.0);
-                self.adopt(place.0, now, WattHours(start_wh));
+                self.adopt(place.0, now, WattHours(start_wh), is_known);
             }
             Change::Replaced { start_wh, ratio } => {
                 let start = self.displays[&place][now];
@@ -81,8 +85,9 @@ impl Clerk<'_> {
         self.sign(&reviewed);
     }
 
-    /// Adopts a site's interval meters from their gateway, with their opening register.
-    fn adopt(&mut self, site: usize, now: usize, opening: WattHours) {
+    /// Adopts a site's interval meters from their gateway, with their opening register. Nobody
+    /// may know that of the last one.
+    fn adopt(&mut self, site: usize, now: usize, opening: WattHours, is_known: bool) {
         let desk = self.office.desk();
         let park = desk.park();
         let meters = self.meters();
@@ -99,7 +104,10 @@ impl Clerk<'_> {
         let stated = offers
             .iter()
             .map(|offer| (offer.meter, Opening::Stated(opening)));
-        let openings = BTreeMap::from_iter(stated);
+        let mut openings = BTreeMap::from_iter(stated);
+        if let Some(last) = openings.values_mut().next_back().filter(|_| !is_known) {
+            *last = Opening::Unknown;
+        }
         let plan = adoption::plan_with_openings(&offers, &openings, park, &desk.records());
         let reviewed = desk.review(plan.unwrap());
         self.sign(&reviewed);

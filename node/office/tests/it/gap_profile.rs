@@ -1,0 +1,134 @@
+//! Long gaps of a factory that works day shifts, priced against its true curve.
+
+use wattle_defaults::park::{TARIFF, UTC_OFFSET_MINUTES};
+use wattle_market::calendar::DayKind;
+use wattle_market::interval::DeliveryInterval;
+use wattle_office::plan::prices::Prices;
+
+use super::office::{Office, at};
+
+const START: &str = "2026-11-01";
+
+/// The factory's watt-hours in an interval. Its days differ by a few percent.
+fn used_wh(interval: DeliveryInterval) -> i64 {
+    let quarter = interval.0 - at(START).0;
+    let is_workday = DayKind::among(interval, UTC_OFFSET_MINUTES, &[]) == DayKind::Workday;
+    let kw = match (is_workday, quarter % 96 / 4) {
+        (true, 8..12 | 13..20) => 190,
+        (true, 12) => 80,
+        (false, 9..15) => 45,
+        _ => 22,
+    };
+    kw * 250 * (97 + (quarter / 96 * 5 % 7) as i64) / 100
+}
+
+/// A month's true amount in CNY.
+fn true_amount(first: &str, end: &str) -> f64 {
+    let price = |interval: u64| match (interval - at(START).0) % 96 / 4 {
+        0..8 => 0.30,
+        16..22 => 1.20,
+        _ => 0.70,
+    };
+    let cost = |interval| used_wh(DeliveryInterval(interval)) as f64 / 1e3 * price(interval);
+    (at(first).0..at(end).0).map(cost).sum()
+}
+
+/// The park on a day, whose meter has reported outside a gap. It misses a boundary on most days.
+fn park(profile: &str, gap: [&str; 2], today: &str) -> Office {
+    let mut office = Office::empty(at(START), 10);
+    let day = r#""0:00"="0.30","8:00"="0.70","16:00"="1.20","22:00"="0.70""#;
+    let prices = wattle_defaults::days::parse(&format!("[[days]]\nprices={{{day}}}")).unwrap();
+    office.submit(Prices::CalendarTariff(TARIFF, prices).action(at(START)));
+    let header = "participant,building,connection,meter,asset,mode,register (kWh),profile";
+    let list = format!("{header}\nfactory,1,400kW,load,F1,interval,5000,{profile}\n");
+    office.import_list(&list, &format!("from={START}T00:00"));
+    office.advance(today);
+
+    let mut file = "asset,time,register (kWh)\n".to_owned();
+    let mut register = 5_000_000;
+    office.at_counter(|park, _| {
+        for interval in (at(START).0..at(today).0).map(DeliveryInterval) {
+            register += used_wh(interval);
+            let is_missed = (interval.0 - at(START).0) % 101 == 50;
+            if !is_missed && !(at(gap[0]).next()..at(gap[1])).contains(&interval.next()) {
+                let kwh = register as f64 / 1e3;
+                file += &format!("F1,{},{kwh:.3}\n", park.time(interval.next()));
+            }
+        }
+    });
+    office.replace_readings(&file);
+    office
+}
+
+fn billed(office: &Office, month: &str) -> String {
+    let desk = office.desk();
+    desk.billed(desk.id("factory"), month)
+}
+
+fn error(office: &Office, month: &str, end: &str) -> f64 {
+    let amount: f64 = billed(office, month).replace(',', "").parse().unwrap();
+    (amount / true_amount(&format!("{month}-01"), end) - 1.0).abs()
+}
+
+#[test]
+fn days_before_the_gateway_are_priced_within_half_a_percent_as_the_draft_says() {
+    let mut office = park("", [START, "2026-11-24T10:00"], "2026-12-02");
+    assert!(error(&office, "2026-11", "2026-12-01") > 0.05);
+    let remarks = office.gap_profiles().1.concat();
+    let stops = office.approval_stops();
+
+    office.shape_gaps();
+    assert!(error(&office, "2026-11", "2026-12-01") < 0.005);
+    assert!(office.gap_profiles().0.due.is_empty());
+    assert_eq!(office.approval_stops(), stops);
+
+    office.close("2026-11");
+    let closed = billed(&office, "2026-11");
+    assert!(
+        remarks.contains(&format!("is {closed} CNY instead of")),
+        "{remarks}"
+    );
+    let desk = office.desk();
+    let said = desk.bill(desk.id("factory"), "2026-11").remarks().concat();
+    assert!(
+        said.contains("measured days") && !said.contains("changed"),
+        "{said}"
+    );
+}
+
+#[test]
+fn outage_across_the_months_end_is_divided_by_the_measured_days() {
+    // November ends with a weekend and a Monday.
+    let mut office = park("", ["2026-11-28", "2026-12-03"], "2027-01-02");
+    let flat = error(&office, "2026-11", "2026-12-01");
+    office.shape_gaps();
+    assert!(
+        flat > 0.02 && error(&office, "2026-11", "2026-12-01") < 0.005,
+        "{flat}"
+    );
+
+    office.close("2026-11");
+    office.shape_gaps();
+    assert!(error(&office, "2026-12", "2027-01-01") < 0.005);
+}
+
+#[test]
+fn typed_profile_stays_and_a_gap_with_earlier_days_needs_none() {
+    for office in [
+        park("night-shift", [START, "2026-11-24"], "2026-12-02"),
+        park("", ["2026-11-16", "2026-11-19"], "2026-12-02"),
+    ] {
+        assert_eq!(office.gap_profiles().1, [""; 0]);
+    }
+}
+
+#[test]
+fn too_few_measured_days_are_called_a_guess() {
+    let office = park("", [START, "2026-11-30"], "2026-12-02");
+    let (profiles, remarks) = office.gap_profiles();
+    assert!(profiles.due.is_empty());
+    assert!(
+        remarks[0].contains("of the energy") && remarks[0].contains("a guess"),
+        "{remarks:?}"
+    );
+}
