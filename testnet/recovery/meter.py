@@ -15,11 +15,13 @@ def serve(
     return serve_registers(lambda: struct.pack(">iQQ", watts, imported_wh(), 0), 0, host, port)
 
 
-def serve_inverter(generated_wh: Callable[[], int], watts: int, host: str) -> str:
+def serve_inverter(
+    generated_wh: Callable[[], int], watts: int, host: str, serial: bytes = b"7"
+) -> str:
     """The same for an inverter with the common model and the three-phase model, 103."""
 
     def registers() -> bytes:
-        identity = (b"Wattle", b"Roof", b"", b"1", b"7")
+        identity = (b"Wattle", b"Roof", b"", b"1", serial)
         common = struct.pack(">HH32s32s16s16s32sHH", 1, 66, *identity, 1, 0)
         inverter = bytearray(b"\xff" * 100)
         struct.pack_into(">hh", inverter, 24, watts // 10, 1)
