@@ -181,7 +181,9 @@ async function fragmentOf(target, body) {
           const { continues, month, amounts } = preview.querySelector("section")?.dataset ?? {};
           if (amounts) {
             localStorage.setItem(`sheet:${month}`, amounts);
-            await stored((store) => store.put({ month, content, answers: shownAnswers() }, "sheet"));
+            await stored((store) =>
+              store.put({ month, content, answers: shownAnswers() }, "sheet"),
+            );
           }
           // A billing sheet's readings follow its new rows.
           return signForm(form, current, continues === "" ? () => submitForm(picker) : leave);
