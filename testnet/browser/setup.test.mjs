@@ -46,7 +46,7 @@ async function importFile() {
   await submit(page, "[data-import] button");
 }
 
-test("eight answers lead to the office's page", async () => {
+test("nine answers lead to the office's page", async () => {
   const link = await setup.found("青岛园区", "山东", join(home, "backup"));
   page = await open();
   await setup.answer(/code/, await accept(page, link));

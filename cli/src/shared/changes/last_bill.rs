@@ -54,8 +54,6 @@ fn ask_and_sign(settings: &Settings) -> Result<(), Failure> {
         return Ok(());
     };
 
-    let sentence = basis.sentence(LocalMonth::of(office.now, park.offset()));
-    sentence.inspect(|text| inform!("{text}"));
     let gate = Gate::with_key(&park, &registry, Consent::default(), key)
         .with_question(tr!("Sign these prices?"));
     let done = tr!("The prices are recorded.");
@@ -67,11 +65,6 @@ fn ask_and_sign(settings: &Settings) -> Result<(), Failure> {
             signed => return signed,
         }
     }
-
-    inform!(
-        "{}",
-        tr!("Enter the prices before tenants trade. Setup asks again, as does adopting a meter.")
-    );
     Ok(())
 }
 
@@ -87,7 +80,7 @@ fn ask(
     park: wattle_office::Park<'_>,
     settings: &Settings,
 ) -> Option<UtilityLines> {
-    let prompt = tr!("Copy the hours and prices from the utility's last bill now?");
+    let prompt = tr!("Wattle lacks your prices. Copy them from the utility's last bill now?");
     question::ask_yes_no(settings, &prompt).filter(|is_at_hand| *is_at_hand)?;
 
     let mut lines = UtilityLines::new(month);
