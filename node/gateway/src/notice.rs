@@ -31,6 +31,7 @@ impl Notices {
         board: &ProblemBoard,
         now: Timestamp,
     ) {
+        let mut answering = Vec::from_iter(&nodes.urls);
         for meter in meters {
             let (id, key, device) = {
                 let meter = lock(meter);
@@ -40,14 +41,20 @@ impl Notices {
             let is_told = match self.0.get(&id) {
                 Some((told, _)) if text.is_empty() => told.is_empty(),
                 Some((told, at)) => *told == text && now.0.saturating_sub(at.0) < REPEAT_PERIOD_MS,
-                None => text.is_empty(),
+                // The nodes may still show what was reported before this start.
+                None => false,
             };
             if is_told {
                 continue;
             }
-            let told = nodes.urls.iter();
-            let told = told.map(|url| send_notice(nodes, url, &key, id, &text));
-            let results: Vec<Result<(), ClientError>> = told.collect();
+
+            let mut results: Vec<Result<(), ClientError>> = Vec::new();
+            answering.retain(|url| {
+                let result = send_notice(nodes, url, &key, id, &text);
+                let is_silent = result.as_ref().is_err_and(ClientError::is_outage);
+                results.push(result);
+                !is_silent
+            });
             if results.iter().any(Result::is_ok) {
                 drop(self.0.insert(id, (text, now)))
             } else {
