@@ -139,9 +139,8 @@ fn ask(open: &Question, answers: &mut Answers, settings: &Settings) {
     open.text.iter().for_each(|text| inform!("{text}"));
     let meter = open.meter;
     let known_or_not = |prompt: String| {
-        question::until_valid(settings, &prompt, |typed| match typed {
-            "n" | "N" | "no" | "否" => Ok(None),
-            _ => amount::kwh(typed).map(Some),
+        question::until_valid(settings, &prompt, |typed| {
+            (!is_no(typed)).then(|| amount::kwh(typed)).transpose()
         })
     };
 
@@ -162,7 +161,8 @@ fn ask(open: &Question, answers: &mut Answers, settings: &Settings) {
         Subject::Start => {
             let prompt = tr!("The new device's register when it was installed (Enter if unknown):");
             let start = question::until_valid(settings, &prompt, |typed| {
-                (!typed.is_empty()).then(|| amount::kwh(typed)).transpose()
+                let is_known = !typed.is_empty() && !is_no(typed);
+                is_known.then(|| amount::kwh(typed)).transpose()
             });
             answers
                 .start
@@ -184,12 +184,19 @@ fn ask(open: &Question, answers: &mut Answers, settings: &Settings) {
 fn ask_ratio(proposed: Option<Ratio>, settings: &Settings) -> Option<Ratio> {
     let prompt = match proposed {
         Some(ratio) => tr!("Its transformer ratio (Enter for {}):", ratio_text(ratio)),
-        None => tr!("Its transformer ratio, such as 400/5 (1 if the device applies it):"),
+        None => {
+            tr!("Its transformer ratio, such as 400/5 (1 if the device applies it, n if unknown):")
+        }
     };
-    question::until_valid(settings, &prompt, |typed| match proposed {
-        Some(ratio) if typed.is_empty() => Ok(ratio),
-        _ => values::ratio(typed),
-    })
+    let typed = question::until_valid(settings, &prompt, |typed| match proposed {
+        Some(ratio) if typed.is_empty() => Ok(Some(ratio)),
+        _ => (!is_no(typed)).then(|| values::ratio(typed)).transpose(),
+    });
+    typed.flatten()
+}
+
+fn is_no(typed: &str) -> bool {
+    matches!(typed, "n" | "N" | "no" | "否")
 }
 
 /// Splits `3=VALUE`.

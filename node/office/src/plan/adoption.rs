@@ -89,12 +89,13 @@ pub fn plan_with(
         plan.doubts.extend(kind_doubt(offer, park)?);
         plan.doubts.extend(twin_doubt(offer, meters, park));
         match offer.case {
-            Case::Revoked => return Err(revoked(offer, park)),
+            Case::Revoked => return Err(revoked(&offers, park)),
             Case::Outdated => return Err(outdated(offer, park)),
             Case::Replaced | Case::Reset => {
                 restart::plan(offer, answers, park, records, &mut plan)?;
             }
             Case::Unchanged | Case::First | Case::NewGateway => {
+                restart::check_unused(offer, answers, park)?;
                 let ratio = setup::state_ratio(offer, answers, park, records, &mut plan);
                 if !openings.state(offer, ratio, park, records, &mut plan)? {
                     describe_register(offer, park, &mut plan);
@@ -165,9 +166,14 @@ fn change_key(
     Ok(())
 }
 
-fn revoked(offer: &Offer, park: Park<'_>) -> Refusal {
+fn revoked(offers: &[Offer], park: Park<'_>) -> Refusal {
+    let all = offers.iter().filter(|offer| offer.case == Case::Revoked);
+    let labels = Vec::from_iter(all.map(|offer| offer.label(park)));
     Refusal::new(
-        tr!("this file's key for {} was revoked", offer.label(park)),
+        tr!(
+            "this file's key for {} was revoked",
+            labels.join(&tr!(", "))
+        ),
         tr!(
             "use the file of the meter's current gateway. To return to this gateway, repeat its \
              wattle meter add with --new-key"

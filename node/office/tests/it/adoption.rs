@@ -259,6 +259,39 @@ fn counter_that_fell_back_is_reset_even_after_an_inexact_reset() {
 }
 
 #[test]
+fn stated_register_is_billed_or_refused_and_never_ignored() {
+    let last = Device::first().shows(at("2026-11-30T13:00"));
+    let fallen = Device::new("2026-11-30T13:00", 0, 40);
+    let mut office = running();
+    office.advance("2026-12-02");
+    let offers = [fallen.offer(FIRST_KEY, "2026-11-30T15:00")];
+
+    let mistyped = with_last(LastRegister::Stated(WattHours(last.0 * 10)));
+    let refusal = review(&office, &offers, &mistyped).unwrap_err();
+    assert!(refusal.what.contains("cannot have counted"), "{refusal:?}");
+
+    let mut answers = with_last(LastRegister::Stated(last));
+    answers.start.insert(MILL, WattHours::ZERO);
+    adopt(&mut office, &offers, &answers);
+    let another = with_last(LastRegister::Stated(WattHours(last.0 + 1)));
+    let refusal = review(&office, &offers, &another).unwrap_err();
+    assert!(refusal.what.contains("already recorded"), "{refusal:?}");
+    let billed = billed_kwh(office, fallen, FIRST_KEY, "2026-11-30T15:00");
+    assert_eq!(billed, TRUE_KWH);
+}
+
+#[test]
+fn loss_within_one_interval_is_estimated_by_the_minute() {
+    let mut office = running();
+    office.advance("2026-11-30T12:15");
+    let mut offer = Device::new("2026-11-30T12:00", 0, 40).offer(FIRST_KEY, "2026-11-30T12:00");
+    offer.read_ms = offer.read_ms.plus_millis(6 * 60_000);
+
+    let said = adopt(&mut office, &[offer], &with_last(LastRegister::Unknown));
+    assert!(said.contains("that is 4.00 kWh"), "{said}");
+}
+
+#[test]
 fn offer_that_is_older_than_the_latest_reading_changes_no_register() {
     let office = running();
     let answers = with_last(LastRegister::Unknown);

@@ -156,8 +156,15 @@ impl Offer {
         let ratio = history.ratio(last.interval);
         let difference = ratio.primary(self.read.register) - ratio.primary(last.register);
         let usage = history.usage(last, self.read);
-        let energy_wh = usage.map_or(difference.abs(), |usage| usage.energy_wh);
+        self.is_within_rating(
+            usage.map_or(difference.abs(), |usage| usage.energy_wh),
+            park,
+        )
+    }
 
+    /// Whether the meter can have counted this much between its latest reading and the offer.
+    pub(super) fn is_within_rating(&self, energy_wh: i128, park: Park<'_>) -> bool {
+        let last = self.latest().unwrap_or(self.read);
         let hours = i128::from(self.read.interval.0.abs_diff(last.interval.0) / 4 + 2);
         let installed = park.installed(self.id());
         energy_wh >= 0 && installed.is_none_or(|own| energy_wh <= i128::from(own.rated_w) * hours)

@@ -3,6 +3,7 @@
 use tr::tr;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::registration::Ratio;
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 use wattle_words::shown;
 
@@ -50,6 +51,7 @@ pub(super) fn plan(
     let latest = offer.latest().unwrap_or(offer.read);
     let stated = last_register(offer, answers, latest, park)?;
     let last = stated.unwrap_or(latest.register);
+    let start = answers.start.get(&meter).copied();
     // A restart that no reading has confirmed was recorded wrongly, and is replaced.
     let interval = offer.recorded_restart().unwrap_or(offer.read.interval);
 
@@ -61,14 +63,15 @@ pub(super) fn plan(
             meter,
             interval,
             last,
-            start: offer.read.register,
+            start: start_register(offer, start)?,
         });
-        text.push(tr!(
-            "What it counted between the break and {} is not billed.",
-            park.time(offer.read.interval.next())
-        ));
+        text.extend(start.is_none().then(|| {
+            tr!(
+                "What it counted between the break and {} is not billed.",
+                park.time(offer.read.interval.next())
+            )
+        }));
     } else {
-        let start = answers.start.get(&meter).copied();
         let registers = ((last, None), (start_register(offer, start)?, None));
         let mut change = MeterChange::new((meter, interval), registers, offer.meter.key);
         change.ratio = answers.ratios.get(&meter).copied();
@@ -115,9 +118,80 @@ fn last_register(
             ),
             tr!("enter the register as displayed"),
         )),
-        Some(LastRegister::Stated(last)) => Ok(Some(*last)),
+        Some(LastRegister::Stated(last)) => check_rise(offer, latest, *last, park).map(Some),
         Some(LastRegister::Unknown) => Ok(None),
     }
+}
+
+/// Refuses a last register that the meter cannot have reached, after which the ledger would reject
+/// its readings.
+fn check_rise(
+    offer: &Offer,
+    latest: Reading,
+    last: WattHours,
+    park: Park<'_>,
+) -> Result<WattHours, Refusal> {
+    let history = offer.history.as_ref();
+    let ratio = history.map_or(Ratio::ONE, |history| history.ratio(latest.interval));
+    let rise_wh = ratio.primary(last) - ratio.primary(latest.register);
+    if offer.is_within_rating(rise_wh, park) {
+        return Ok(last);
+    }
+
+    Err(Refusal::new(
+        tr!(
+            "{0} cannot have counted {1} kWh since it showed {2} at {3}",
+            offer.label(park),
+            shown::short_kwh(rise_wh),
+            shown::energy(latest.register),
+            park.time(latest.interval.next())
+        ),
+        tr!("enter the register as displayed, or correct the meter's rated power first"),
+    ))
+}
+
+/// Refuses a stated register that has nothing to apply to, unless it repeats the recorded one.
+pub(super) fn check_unused(
+    offer: &Offer,
+    answers: &Answers,
+    park: Park<'_>,
+) -> Result<(), Refusal> {
+    let last = match answers.last.get(&offer.id()) {
+        Some(LastRegister::Stated(last)) => Some(*last),
+        _ => None,
+    };
+    let start = answers.start.get(&offer.id()).copied();
+    let segments = offer.history.iter().flat_map(|own| &own.known.segments);
+    let recorded = segments.skip(1).filter(|part| part.last != part.start);
+    let recorded = recorded.last();
+
+    let repeats = |stated: Option<WattHours>, known| stated.is_none() || stated == known;
+    if repeats(last, recorded.map(|part| part.last))
+        && repeats(start, recorded.map(|part| part.start))
+    {
+        return Ok(());
+    }
+
+    let label = offer.label(park);
+    Err(match recorded {
+        Some(part) => Refusal::new(
+            tr!(
+                "{0} is already recorded as going from {1} to {2} at {3}",
+                label,
+                shown::energy(part.last),
+                shown::energy(part.start),
+                park.time(part.from)
+            ),
+            tr!(
+                "omit --last and --start. To charge or refund a difference, see: wattle billing \
+                 note issue --help"
+            ),
+        ),
+        None => Refusal::new(
+            tr!("the register of {} continues its readings", label),
+            tr!("check the ID, or omit --last and --start"),
+        ),
+    })
 }
 
 fn start_register(offer: &Offer, stated: Option<WattHours>) -> Result<WattHours, Refusal> {
@@ -144,12 +218,14 @@ fn lost_before(offer: &Offer, latest: Reading, park: Park<'_>) -> String {
         return tr!("The energy since {} is unknown, and is not billed.", since);
     };
 
-    let intervals = offer
-        .read
-        .interval
+    let read_ms = offer
+        .meter
+        .read_ms
         .0
-        .saturating_sub(latest.interval.next().0);
-    let energy_wh = usual.energy_wh * i128::from(intervals) / i128::from(usual.intervals.max(1));
+        .min(offer.read.interval.next().start().0);
+    let elapsed_ms = read_ms.saturating_sub(latest.interval.next().start().0);
+    let usual_ms = DeliveryInterval(usual.intervals.max(1)).start().0;
+    let energy_wh = usual.energy_wh * i128::from(elapsed_ms) / i128::from(usual_ms);
     tr!(
         "The energy since {0} is not billed. At the usual rate, that is {1} kWh.",
         since,
