@@ -6,8 +6,10 @@
 
 mod discarded;
 mod journal;
+mod unreported;
 
 pub use discarded::Discarded;
+pub use unreported::placed_orders;
 
 use crate::author::Author;
 use crate::client::{Client, ClientError, Outcome};
@@ -212,6 +214,16 @@ impl Outbox {
         Ok(renewed.map(|(old, new)| (old.hash(), new)).collect())
     }
 
+    /// A key's queued events, in sequence, for a process that does not hold its send lock.
+    ///
+    /// # Errors
+    /// Those of [`Outbox::waiting`].
+    pub fn queued(&self, key: &PublicKey) -> Result<Vec<SignedEvent>, OutboxError> {
+        // Another process may be signing them again, which renames their files.
+        let _lock = self.lock()?;
+        self.waiting_of(key)
+    }
+
     /// A key's queued events, in sequence.
     pub(crate) fn waiting_of(&self, key: &PublicKey) -> Result<Vec<SignedEvent>, OutboxError> {
         let mut events = self.waiting()?;
@@ -379,7 +391,10 @@ impl Outbox {
             if length > EVENT_BYTES_MAX as u64 {
                 return Err(not_an_event());
             }
-            let bytes = retrying::read(&path).map_err(failed)?;
+            let bytes = match retrying::read(&path) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+                bytes => bytes.map_err(failed)?,
+            };
             let event = SignedEvent::parse(&bytes).map_err(|_| not_an_event())?;
             // Re-signing was interrupted between replacing the file and renaming it.
             if path != self.path(&event) {

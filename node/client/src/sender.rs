@@ -140,7 +140,8 @@ impl<'a> Sender<'a> {
     }
 
     /// Takes an action that is still queued for a retry of that event, as it is when a person types
-    /// a failed command again.
+    /// a failed command again. An order that is sent for any other reason is kept in
+    /// [`Outbox::unreported`].
     #[must_use]
     pub fn resuming_repeats(mut self) -> Sender<'a> {
         self.resumes_repeats = true;
@@ -297,7 +298,7 @@ impl<'a> Sender<'a> {
                 .outbox
                 .store(event)
                 .map_err(SendError::from)
-                .and_then(|()| self.attempt(event)),
+                .and_then(|()| self.attempt_unasked(event)),
             None => Err(self.pending()),
         };
         match sent {
@@ -337,7 +338,12 @@ impl<'a> Sender<'a> {
             if !is_wanted && overtaken == 0 {
                 self.report_progress(&Progress::Earlier(&event));
             }
-            let error = match self.attempt(&event) {
+            let attempt = if is_wanted {
+                self.attempt(&event)
+            } else {
+                self.attempt_unasked(&event)
+            };
+            let error = match attempt {
                 Ok(outcome) if is_wanted => return Ok(Some(Sent { event, outcome })),
                 Ok(outcome) => {
                     self.report_progress(&Progress::EarlierRecorded(&outcome));
@@ -391,6 +397,24 @@ impl<'a> Sender<'a> {
         SendError::Pending {
             waited: self.patience,
         }
+    }
+
+    /// Submits a stored event whose own command has ended without an outcome.
+    fn attempt_unasked(&self, event: &SignedEvent) -> Result<EventOutcome, SendError> {
+        if !self.resumes_repeats {
+            return self.attempt(event);
+        }
+
+        self.outbox.keep_unreported(event)?;
+        let result = self.attempt(event);
+        let is_rejected = match &result {
+            Ok(outcome) => !outcome.items.iter().any(|item| item.is_accepted()),
+            Err(error) => error.refusal().is_some_and(Refusal::is_final),
+        };
+        if is_rejected {
+            self.outbox.forget_unreported(event)?;
+        }
+        result
     }
 
     /// Submits a stored event with a short timeout. If it is still pending or there is no quorum,
