@@ -13,7 +13,7 @@ use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::joint::Leg;
 use wattle_market::order::Side;
 use wattle_market::units::{Money, WattHours};
-use wattle_office::plan::order::submit_block;
+use wattle_office::plan::order::{block_placement, submit_block};
 use wattle_state::joint::joint_auction_due;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -21,10 +21,11 @@ use wattle_words::terminal::line;
 
 use crate::shared::arguments::order_name::short;
 use crate::shared::arguments::point::own_point;
+use crate::shared::changes::failed_orders;
 use crate::shared::changes::review::Consent;
 use crate::shared::changes::review::Gate;
 use crate::shared::changes::review::order_key;
-use crate::shared::client::park::{Park, RangeArgs, TENANT_KEY};
+use crate::shared::client::park::{Park, RangeArgs, RecordedEvent, TENANT_KEY};
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
@@ -58,6 +59,8 @@ struct BlockOrderOutcome<'a> {
     outcome: &'a EventOutcome,
     /// `None` if it was rejected.
     bundle: Option<String>,
+    /// Whether an earlier attempt had placed it.
+    repeated: bool,
 }
 
 fn place(
@@ -74,6 +77,13 @@ fn place(
     let point = own_point(args.point, settings)?;
     let registry = park.registry()?;
     let key = order_key(args.dry_run, park)?;
+    if let Some(key) = key.as_ref().filter(|_| !args.dry_run) {
+        let action = block_placement(point, &legs, args.limit);
+        if let Some(recorded) = failed_orders::repeated(|earlier| *earlier == action, key, park)? {
+            return report(&recorded, true, &legs, park, output);
+        }
+    }
+
     let available = key.as_ref().and_then(|key| {
         let client = park.private_client(key.clone());
         Some(
@@ -93,6 +103,16 @@ fn place(
     let Some(recorded) = gate.strict().sign(plan, output)? else {
         return worst_case(&legs, args.limit, park, output);
     };
+    report(&recorded, false, &legs, park, output)
+}
+
+fn report(
+    recorded: &RecordedEvent,
+    repeated: bool,
+    legs: &[Leg],
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     let day = legs.first().map(|leg| day_of(leg.interval, park.offset()));
     let body = recorded.event.body();
     let id = OrderId {
@@ -104,6 +124,7 @@ fn place(
     let outcome = BlockOrderOutcome {
         outcome: &recorded.outcome,
         bundle: is_accepted.then(|| id.to_string()),
+        repeated,
     };
     output.print(&outcome, |writer| match (&outcome.bundle, day) {
         (Some(bundle), Some(day)) => {

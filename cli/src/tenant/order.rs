@@ -1,16 +1,22 @@
 //! `wattle order …`: place, change, cancel and list orders.
 
 pub(crate) mod args;
+mod cancel;
 mod change;
 mod worst_case;
+
+pub(crate) use cancel::cancel;
 
 use serde::Serialize;
 use tr::tr;
 use wattle_checks::order::CheckTime;
 use wattle_checks::price::PoolHistory;
-use wattle_client::api::{EventOutcome, ItemOutcome, MeasuredInterval, OpenOrder, Registry, Trade};
-use wattle_formats::event::{OrderId, OrderItem};
-use wattle_formats::keys::{PublicKey, SigningKey};
+use wattle_client::api::{
+    EventOutcome, ItemOutcome, MeasuredInterval, OpenOrder, OpenOrders, Registry, Trade,
+};
+use wattle_client::outbox::placed_orders;
+use wattle_formats::event::{Action, OrderId, OrderItem};
+use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
 use wattle_formats::supply::SupplyContract;
@@ -23,19 +29,21 @@ use wattle_office::price_basis;
 use wattle_words::moment::minute_text;
 use wattle_words::shown;
 use wattle_words::table::Table;
+use wattle_words::terminal::paragraph;
 
 use crate::shared::arguments::order_name::short;
 use crate::shared::arguments::point::own_point;
+use crate::shared::changes::failed_orders;
 use crate::shared::changes::review::Consent;
 use crate::shared::changes::review::Gate;
 use crate::shared::changes::review::order_key;
 use crate::shared::client::market::pool_history;
-use crate::shared::client::park::{Park, RecordedEvent, TENANT_KEY, WhoArgs};
+use crate::shared::client::park::{Park, RecordedEvent, WhoArgs};
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
-use crate::shared::terminal::trade_table::{self, side_text};
-use args::{CancelArgs, Limit, OrderCommand, OrderOptions, PlaceArgs, SideArg, TradeArgs};
+use crate::shared::terminal::trade_table::{self, order_table, side_text};
+use args::{Limit, OrderCommand, OrderOptions, PlaceArgs, SideArg, TradeArgs};
 
 pub(crate) fn run(
     command: &OrderCommand,
@@ -59,7 +67,7 @@ pub(crate) fn run(
         }
         OrderCommand::Cancel(args) => cancel(args, &park, output),
         OrderCommand::Change(args) => change::change(args, &park, output),
-        OrderCommand::CancelAll(args) => change::cancel_all(args, &park, output),
+        OrderCommand::CancelAll(args) => cancel::cancel_all(args, &park, output),
         OrderCommand::List(args) => list(args, &park, output),
     }
 }
@@ -142,6 +150,8 @@ struct PlacementOutcome<'a> {
     /// The trades of immediate orders; `None` if no immediate order was accepted.
     #[serde(skip_serializing_if = "Option::is_none")]
     trades: Option<Vec<Trade>>,
+    /// Whether an earlier attempt had placed these orders.
+    repeated: bool,
 }
 
 fn place(
@@ -155,6 +165,21 @@ fn place(
 ) -> Result<(), Failure> {
     output.show_times(park.offset());
     let key = order_key(args.dry_run, park)?;
+    let mut execution = Execution::default();
+    (
+        execution.minimum,
+        execution.is_all_or_nothing,
+        execution.is_immediate,
+    ) = (args.minimum, args.fill_or_kill, args.immediate);
+
+    // The review would count a failed attempt's collateral and capacity against its repetition.
+    if let Some(key) = key.as_ref().filter(|_| !args.dry_run) {
+        let is_same = |old: &Action| is_repeat(old, items, execution, has_pool_limits);
+        if let Some(recorded) = failed_orders::repeated(is_same, key, park)? {
+            return report(&recorded, true, key, park, output);
+        }
+    }
+
     let participant = match &key {
         Some(key) if args.dry_run => park.holder(&key.public()).ok(),
         // JSON mode skips this lookup, so that scripts get the ledger's rejection of an unknown
@@ -171,8 +196,17 @@ fn place(
     let past = key
         .as_ref()
         .and_then(|key| sellers_past(items, key, park, registry));
+    let mut unconfirmed = Vec::new();
+    if let Some(key) = &key {
+        unconfirmed = failed_orders::counting(key, park)?;
+        for order in &mut unconfirmed {
+            order.order = short(&order.order, &key.public());
+        }
+    }
+
     let now = now(park);
     let mut trader = Trader::new(&now, participant);
+    trader.unconfirmed = &unconfirmed;
     trader.pool = Some(pool);
     trader.has_pool_limits = has_pool_limits;
     trader.output = past
@@ -181,30 +215,41 @@ fn place(
     trader.funds = funds
         .as_ref()
         .map(|(open, available)| (&open[..], *available));
-    let mut execution = Execution::default();
-    (
-        execution.minimum,
-        execution.is_all_or_nothing,
-        execution.is_immediate,
-    ) = (args.minimum, args.fill_or_kill, args.immediate);
     let plan = planner::submit(items, execution, trader, park.office(registry));
     let consent = Consent::new(args.yes, args.dry_run);
     let gate = Gate::with_key(park, registry, consent, key.clone()).strict();
     let Some((recorded, key)) = gate.sign(plan, output)?.zip(key) else {
         return worst_case::print(items, park, output);
     };
-    report(args, items, &recorded, &key, park, output)
+    report(&recorded, false, &key, park, output)
+}
+
+/// Whether an earlier action has these orders. The pool's expected price may have moved since.
+fn is_repeat(
+    earlier: &Action,
+    items: &[OrderItem],
+    execution: Execution,
+    has_pool_limits: bool,
+) -> bool {
+    let mut items = items.to_vec();
+    if has_pool_limits {
+        for (item, old) in items.iter_mut().zip(placed_orders(earlier)) {
+            item.limit = old.limit;
+        }
+    }
+    *earlier == planner::placement(&items, execution)
 }
 
 /// Prints each order's outcome.
 fn report(
-    args: &OrderOptions,
-    items: &[OrderItem],
     recorded: &RecordedEvent,
+    repeated: bool,
     key: &SigningKey,
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
+    let action = &recorded.event.body().action;
+    let items = &placed_orders(action)[..];
     let outcome = &recorded.outcome;
     let sequence = recorded.event.body().sequence;
     let own = key.public();
@@ -244,7 +289,8 @@ fn report(
                 .map_or_else(|| "-".to_owned(), |id| short(id, &own)),
         ]);
     }
-    let trades = if args.immediate && orders.iter().any(Option::is_some) {
+    let is_immediate = matches!(action, Action::PlaceImmediate(_));
+    let trades = if is_immediate && orders.iter().any(Option::is_some) {
         Some(immediate_trades(items, &orders, park, key)?)
     } else {
         None
@@ -253,6 +299,7 @@ fn report(
         outcome,
         orders,
         trades,
+        repeated,
     };
     output.print(&placement, |writer| {
         table.write(writer, "")?;
@@ -371,33 +418,6 @@ fn funds(
     Ok(funds.map(|(open, balance)| (open.orders, balance.available)))
 }
 
-pub(crate) fn cancel(
-    args: &CancelArgs,
-    park: &Park<'_>,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    if args.orders.is_empty() {
-        return change::cancel_all(&args.filter, park, output);
-    }
-    let key = park.key(TENANT_KEY)?;
-    let own = key.public();
-    let orders = args.orders.iter();
-    let orders = orders.map(|name| name.resolve(&own, || open_orders(park, &key)));
-    let orders = orders.collect::<Result<Vec<OrderId>, _>>()?;
-    // Skip this check in JSON mode, or if the orders cannot be read, and let the ledger decide.
-    if let Some(open) = open_orders(park, &key).ok().filter(|_| !output.is_json()) {
-        for (name, order) in args.orders.iter().zip(&orders) {
-            let text = order.to_string();
-            if open.iter().all(|known| known.order != text) {
-                return Err(not_open(&name.to_string()));
-            }
-        }
-    }
-    let done = tr!("1 order cancelled" | "{n} orders cancelled" % orders.len());
-    park.submit_plain(&key, planner::cancel(orders))?
-        .print_with_message(&done, output)
-}
-
 fn not_open(name: &str) -> Failure {
     Failure::usage(
         tr!("open order {} was not found", name),
@@ -405,10 +425,13 @@ fn not_open(name: &str) -> Failure {
     )
 }
 
-/// The open orders of the participant with this key.
-fn open_orders(park: &Park<'_>, key: &SigningKey) -> Result<Vec<OpenOrder>, Failure> {
-    let participant = park.holder(&key.public())?;
-    Ok(park.private_client(key.clone()).orders(participant)?.orders)
+/// The result of `wattle orders`.
+#[derive(Debug, Serialize)]
+struct OrderList {
+    #[serde(flatten)]
+    open: OpenOrders,
+    /// This computer's signed orders that the ledger does not have yet.
+    unconfirmed: Vec<OpenOrder>,
 }
 
 pub(crate) fn list(
@@ -420,29 +443,25 @@ pub(crate) fn list(
     let key = park.key_for(args)?;
     let own = key.public();
     let (client, participant) = park.private_with(key, args)?;
-    let open = client.orders(participant)?;
-    let table = table(&open.orders, &own, park);
-    output.print(&open, |writer| table.write(writer, &tr!("no open orders")))
-}
+    let list = OrderList {
+        unconfirmed: failed_orders::unconfirmed(&own, park)?,
+        open: client.orders(participant)?,
+    };
 
-fn table(orders: &[OpenOrder], own: &PublicKey, park: &Park<'_>) -> Table {
-    let mut table = Table::new(&[
-        &tr!("interval"),
-        &tr!(">point"),
-        &tr!("side"),
-        &tr!(">kWh"),
-        &tr!(">limit"),
-        &tr!("order"),
-    ]);
-    for order in orders {
-        table.row(vec![
-            park.interval_text(order.interval),
-            order.point.0.to_string(),
-            side_text(order.side),
-            shown::kwh(order.quantity.0.into()),
-            shown::price(order.limit),
-            short(&order.order, own),
-        ]);
-    }
-    table
+    output.print(&list, |writer| {
+        let open = order_table(&list.open.orders, &own, park.offset());
+        if list.unconfirmed.is_empty() {
+            return open.write(writer, &tr!("no open orders"));
+        }
+        if !open.is_empty() {
+            open.write(writer, "")?;
+            writeln!(writer)?;
+        }
+        let heading = tr!(
+            "Unconfirmed: these orders are signed, and the next command that signs sends them. \
+             You can cancel or change them like any other."
+        );
+        paragraph(writer, &heading)?;
+        order_table(&list.unconfirmed, &own, park.offset()).write(writer, "")
+    })
 }

@@ -3,7 +3,7 @@
 use clap::Subcommand;
 use serde::Serialize;
 use tr::tr;
-use wattle_client::api::EventOutcome;
+use wattle_client::api::{EventOutcome, OpenOrder};
 use wattle_formats::event::SignedEvent;
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
@@ -11,12 +11,15 @@ use wattle_formats::rejection::Rejection;
 use wattle_words::language::translated;
 use wattle_words::table::Table;
 
+use crate::shared::changes::failed_orders;
 use crate::shared::client::park::{self, Park};
 use crate::shared::client::restore::replay;
+use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::stage::outcome_stage;
+use crate::shared::terminal::trade_table::order_table;
 
 /// `wattle outbox …`.
 #[derive(Debug, Subcommand)]
@@ -41,6 +44,9 @@ struct PendingEvent {
     key: PublicKey,
     sequence: u64,
     action: &'static str,
+    /// The orders that it places.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    orders: Vec<OpenOrder>,
 }
 
 /// One event that was sent again.
@@ -70,6 +76,7 @@ fn waiting(event: &SignedEvent) -> PendingEvent {
         key: body.author,
         sequence: body.sequence,
         action: body.action.name(),
+        orders: failed_orders::orders(event),
     }
 }
 
@@ -90,8 +97,21 @@ fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
             row.event.to_string(),
         ]);
     }
+
+    let mut orders = Vec::new();
+    if let Ok(genesis) = read_genesis(&settings.data_dir()?.join(GENESIS_FILE)) {
+        let offset = genesis.body().utc_offset_minutes;
+        output.show_times(offset);
+        let placements = rows.iter().filter(|row| !row.orders.is_empty());
+        orders.extend(placements.map(|row| order_table(&row.orders, &row.key, offset)));
+    }
+
     output.print(&rows, |writer| {
-        table.write(writer, &tr!("nothing is waiting to be sent"))
+        table.write(writer, &tr!("nothing is waiting to be sent"))?;
+        orders.iter().try_for_each(|placed| {
+            writeln!(writer)?;
+            placed.write(writer, "")
+        })
     })
 }
 

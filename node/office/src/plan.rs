@@ -218,6 +218,8 @@ pub enum DoubtCode {
     GatewayActive,
     /// The billing of a point's meters would begin at different times.
     PartialOpening,
+    /// An earlier order for the same interval seemed to fail, but counts.
+    UnconfirmedOrder,
 }
 
 impl DoubtCode {

@@ -90,6 +90,7 @@ pub(crate) fn confirm_doubts(
             "ask the office to enter the utility's prices. Until then, a script needs a limit of \
              its own instead of --price pool, or --yes"
         ),
+        DoubtCode::UnconfirmedOrder => tr!("run that command, or add --yes to have both orders"),
         DoubtCode::StatedEnergy => tr!(
             "correct the row or the ratio, or add --yes to bill the readings. If a column means \
              something else, drop it with --as column:NAME=ignore"

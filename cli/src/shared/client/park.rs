@@ -414,16 +414,27 @@ impl<'a> Park<'a> {
                 tr!("shorten the text, or split the request"),
             ));
         }
-        let sent = self.with_sender(|sender| match sender.submit(key, action, now) {
+        let sent = self.with_sender(|sender| match sender.submit(key, action.clone(), now) {
             Err(SendError::Outbox(OutboxError::Client(ClientError::Problem(problem))))
                 if problem.status == 404 =>
             {
                 Err(unknown_key(&key.public(), ClientError::Problem(problem)))
             }
+            Err(error) if error.refusal().is_none() && !self.holds(key, &action) => {
+                Err(unsaved(error))
+            }
             sent => self.map_send_error(sent),
         })?;
         let Sent { event, outcome, .. } = sent;
         Ok(RecordedEvent { event, outcome })
+    }
+
+    /// Whether the outbox has this action. An error's type cannot tell, because a write can fail
+    /// before the event is stored, or after it is recorded.
+    fn holds(&self, key: &SigningKey, action: &Action) -> bool {
+        let queued = |outbox: Outbox| outbox.queued(&key.public()).ok();
+        let events = self.outbox().ok().and_then(queued).unwrap_or_default();
+        events.iter().any(|event| event.body().action == *action)
     }
 
     /// Sends this key's pending events, because the ledger accepts a key's events only in sequence.
@@ -493,6 +504,18 @@ impl<'a> Park<'a> {
     pub(crate) fn outbox(&self) -> Result<Outbox, Failure> {
         open_outbox(self.settings)
     }
+}
+
+/// The failure of a submission that never reached the outbox.
+fn unsaved(error: SendError) -> Failure {
+    let failure = match error {
+        SendError::Outbox(error) => Failure::from(error),
+        SendError::Pending { .. } => Failure::of(Exit::NoQuorum, &error, ""),
+        error => Failure::of(Exit::Failure, &error, ""),
+    };
+    failure.with_next(tr!(
+        "correct this, and repeat the command (the submission was neither saved nor sent)"
+    ))
 }
 
 /// The number of intervals per request, which stays within a node's limit.
@@ -636,8 +659,8 @@ fn print_progress(progress: &Progress<'_>, again: &str) {
         }
         Progress::SignedAgain(_) => {
             let text = tr!(
-                "Signing again because another computer also uses this key. Create a separate \
-                 key for each computer: wattle key new"
+                "Signing again because another computer also uses this key. For a key of its \
+                 own, each computer needs an invitation from the park office: wattle login LINK"
             );
             inform!("{text}");
         }

@@ -1,12 +1,15 @@
-//! The table of trades that several commands print.
+//! The tables of trades and orders that several commands print.
 
 use tr::tr;
-use wattle_client::api::{JointPart, Trade};
+use wattle_client::api::{JointPart, OpenOrder, Trade};
 use wattle_formats::derived::TradeRole;
+use wattle_formats::keys::PublicKey;
 use wattle_market::order::Side;
+use wattle_words::moment::plain_text;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
+use crate::shared::arguments::order_name::short;
 use crate::shared::client::park::Park;
 
 /// The translated name of a side.
@@ -58,4 +61,27 @@ fn venue(trade: &Trade) -> String {
         (None, Some(TradeRole::Taker)) => tr!("taker"),
         (None, None) => tr!("auction"),
     }
+}
+
+/// One row for each order, with the ID that the `own` key would type.
+pub(crate) fn order_table(orders: &[OpenOrder], own: &PublicKey, offset: i16) -> Table {
+    let mut table = Table::new(&[
+        &tr!("interval"),
+        &tr!(">point"),
+        &tr!("side"),
+        &tr!(">kWh"),
+        &tr!(">limit"),
+        &tr!("order"),
+    ]);
+    for order in orders {
+        table.row(vec![
+            plain_text(order.interval, offset),
+            order.point.0.to_string(),
+            side_text(order.side),
+            shown::kwh(order.quantity.0.into()),
+            shown::price(order.limit),
+            short(&order.order, own),
+        ]);
+    }
+    table
 }

@@ -1,15 +1,14 @@
-//! `wattle order change` and `wattle order cancel-all`.
+//! `wattle order change`.
 
 use tr::tr;
 use wattle_formats::event::OrderChange;
-use wattle_market::interval::DeliveryInterval;
-use wattle_market::point::PointId;
 use wattle_office::plan::order as planner;
 use wattle_office::plan::order::Trader;
 use wattle_words::shown;
 
-use super::args::{CancelAllArgs, ChangeArgs};
-use super::{not_open, now, open_orders};
+use super::args::ChangeArgs;
+use super::{not_open, now};
+use crate::shared::changes::failed_orders::{self, open_orders};
 use crate::shared::changes::review::Consent;
 use crate::shared::changes::review::Gate;
 use crate::shared::client::park::{Park, TENANT_KEY};
@@ -27,6 +26,7 @@ pub(super) fn change(
         .order
         .resolve(&key.public(), || open_orders(park, &key))?;
     let name = order.to_string();
+    failed_orders::deliver_first(|unconfirmed| unconfirmed.order == name, &key, park)?;
     let orders = open_orders(park, &key)?;
     let open = orders.iter().find(|open| open.order == name);
     let (quantity, limit) = match (args.quantity, args.limit, open) {
@@ -61,63 +61,4 @@ pub(super) fn change(
     );
     Gate::with_key(park, &registry, Consent::new(args.yes, false), key)
         .run_saying(plan, &done, output)
-}
-
-/// Cancels all open orders that are not firm, optionally only for one point or time range.
-pub(super) fn cancel_all(
-    args: &CancelAllArgs,
-    park: &Park<'_>,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    let key = park.key(TENANT_KEY)?;
-    let point = args.point.map(PointId);
-    let range = match args.interval {
-        Some(range) => {
-            let first = range.start.interval(park.clock())?;
-            Some(first..first.plus(range.intervals.into()))
-        }
-        None => None,
-    };
-    let open_intervals = || -> Result<Vec<DeliveryInterval>, Failure> {
-        let orders = open_orders(park, &key)?;
-        let meant = orders.iter().filter(|order| {
-            point.is_none_or(|point| order.point == point)
-                && range.as_ref().is_none_or(|it| it.contains(&order.interval))
-        });
-        Ok(meant.map(|it| it.interval).collect())
-    };
-    let mut intervals = open_intervals()?;
-    let before = intervals.len();
-
-    // One action cancels either one interval or all of them.
-    intervals.sort_unstable();
-    intervals.dedup();
-    let first = range
-        .as_ref()
-        .map(|it| intervals.first().copied().unwrap_or(it.start));
-    let mut recorded = park.submit_plain(&key, planner::cancel_all(point, first))?;
-    for at in intervals.into_iter().skip(1).filter(|_| range.is_some()) {
-        recorded.check()?;
-        recorded = park.submit_follow_up(&key, planner::cancel_all(point, Some(at)))?;
-    }
-
-    let stay = open_intervals()?.len();
-    let taken = before.saturating_sub(stay);
-    recorded.print_with_message(
-        &tr!("1 order cancelled" | "{n} orders cancelled" % taken),
-        output,
-    )?;
-    if stay > 0 {
-        inform!(
-            "{}",
-            tr!(
-                "1 order remains open: orders cannot be cancelled within five minutes of gate \
-             closure"
-                    | "{n} orders remain open: orders cannot be cancelled within five minutes of \
-             gate closure"
-                        % stay
-            )
-        );
-    }
-    Ok(())
 }

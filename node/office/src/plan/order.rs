@@ -43,6 +43,8 @@ pub struct Trader<'a> {
     pub pool: Option<&'a PoolHistory>,
     /// Whether the limits are those of [`pool_limit`], and not the trader's own.
     pub has_pool_limits: bool,
+    /// Its orders whose command ended in an error, by the IDs that it would type.
+    pub unconfirmed: &'a [OpenOrder],
 }
 
 impl<'a> Trader<'a> {
@@ -55,6 +57,7 @@ impl<'a> Trader<'a> {
             output: None,
             pool: None,
             has_pool_limits: false,
+            unconfirmed: &[],
         }
     }
 }
@@ -88,11 +91,55 @@ pub fn submit(
             .iter()
             .find_map(|it| shortfall_doubt(it, trader, park)),
     );
+    plan.doubts
+        .extend(unconfirmed_doubt(items, trader.unconfirmed, park));
     if let Some(first) = items.first() {
         plan.check_price_basis(first.interval, trader.has_pool_limits, park);
     }
     plan.actions.push(placement(items, execution));
     plan
+}
+
+/// Doubts an order beside one that seemed to fail. With the same quantities, it was probably meant
+/// to take that one's place.
+fn unconfirmed_doubt(items: &[OrderItem], failed: &[OpenOrder], park: Park<'_>) -> Option<Doubt> {
+    let beside = |old: &OpenOrder| {
+        let place = (old.point, old.interval, old.side);
+        items
+            .iter()
+            .find(|new| (new.point, new.interval, new.side) == place)
+    };
+    let pairs = Vec::from_iter(failed.iter().filter_map(|old| Some((old, beside(old)?))));
+    let (first, new) = *pairs.first()?;
+
+    let finding = tr!(
+        "An earlier order of {0} at {1} for {2} ended in an error, but it counts, and this one \
+         would be added to it.",
+        shown::energy(first.quantity),
+        shown::unit_price(first.limit),
+        park.time(first.interval)
+    );
+    let remedy = if (pairs.len(), items.len()) == (1, 1) {
+        tr!(
+            "To replace it, run: wattle order change {0} --quantity {1}Wh --limit {2}",
+            first.order,
+            new.quantity.0,
+            shown::price(new.limit)
+        )
+    } else {
+        let ids = Vec::from_iter(pairs.iter().map(|(old, _)| &*old.order));
+        tr!("To replace it, first run: wattle cancel {}", ids.join(" "))
+    };
+
+    let text = format!("{finding} {remedy}");
+    let is_repriced = |(old, new): &(&OpenOrder, &OrderItem)| {
+        old.quantity == new.quantity && old.limit != new.limit
+    };
+    Some(if pairs.iter().any(is_repriced) {
+        Doubt::blocking_doubt(DoubtCode::UnconfirmedOrder, text)
+    } else {
+        Doubt::question(DoubtCode::UnconfirmedOrder, text)
+    })
 }
 
 /// Doubts an offer that its point is unlikely to deliver.

@@ -1,0 +1,186 @@
+//! Orders whose command ended in an error. They are signed, and a node may hold them, so they
+//! cannot be discarded. They count as placed until the ledger says otherwise.
+
+use tr::tr;
+use wattle_client::api::{EventState, OpenOrder};
+use wattle_client::outbox::placed_orders;
+use wattle_client::{ClientError, Outcome};
+use wattle_formats::event::{Action, OrderId, SignedEvent};
+use wattle_formats::keys::{PublicKey, SigningKey};
+
+use crate::shared::changes::review::warn;
+use crate::shared::client::park::{Park, RecordedEvent};
+use crate::shared::terminal::failure::Failure;
+
+/// The outcome of a failed placement that this command repeats, if any of it still stands.
+pub(crate) fn repeated(
+    is_same: impl Fn(&Action) -> bool,
+    key: &SigningKey,
+    park: &Park<'_>,
+) -> Result<Option<RecordedEvent>, Failure> {
+    let matches = |event: &SignedEvent| is_same(&event.body().action);
+    if queue(&key.public(), park)?.iter().any(matches) {
+        park.send_waiting(key)?;
+    }
+
+    let outbox = park.outbox()?;
+    for event in delivered(&key.public(), park)?.into_iter().filter(matches) {
+        let recorded = standing(&event, key, park)?;
+        outbox.forget_unreported(&event)?;
+        if recorded.is_some() {
+            let text = tr!(
+                "An earlier attempt has placed this order, so it is not placed again. For a \
+                 second one, repeat the command."
+            );
+            inform!("{text}");
+            return Ok(recorded);
+        }
+    }
+    Ok(None)
+}
+
+/// The queued orders that the ledger lacks, and that can still trade.
+pub(crate) fn unconfirmed(key: &PublicKey, park: &Park<'_>) -> Result<Vec<OpenOrder>, Failure> {
+    let mut all = Vec::new();
+    for event in queue(key, park)? {
+        let mut own = orders(&event);
+        own.retain(|order| order.interval >= park.status.next_gate);
+        let is_recorded = || {
+            let state = park.client.event(&event.hash());
+            matches!(state, Ok(EventState::Committed(_)))
+        };
+        if !own.is_empty() && !is_recorded() {
+            all.append(&mut own);
+        }
+    }
+    Ok(all)
+}
+
+/// The open orders of the participant with this key, and then the key's unconfirmed ones.
+pub(crate) fn open_orders(park: &Park<'_>, key: &SigningKey) -> Result<Vec<OpenOrder>, Failure> {
+    let participant = park.holder(&key.public())?;
+    let mut open = park.private_client(key.clone()).orders(participant)?.orders;
+    open.extend(unconfirmed(&key.public(), park)?);
+    Ok(open)
+}
+
+/// All failed orders that count: the unconfirmed ones, and those that are open as they were typed.
+pub(crate) fn counting(key: &SigningKey, park: &Park<'_>) -> Result<Vec<OpenOrder>, Failure> {
+    let own = key.public();
+    let events = [queue(&own, park)?, delivered(&own, park)?].concat();
+    let typed = Vec::from_iter(events.iter().flat_map(orders));
+    if typed.is_empty() {
+        return Ok(typed);
+    }
+
+    // Without the ledger's list, any of them may be open.
+    let Ok(mut open) = open_orders(park, key) else {
+        return Ok(typed);
+    };
+    open.retain(|open| typed.iter().any(|order| is_unchanged(order, open)));
+    Ok(open)
+}
+
+/// Sends the queue before a cancellation or change of an order in it, which can only follow it.
+/// During an outage, that command is queued too.
+pub(crate) fn deliver_first(
+    is_meant: impl Fn(&OpenOrder) -> bool,
+    key: &SigningKey,
+    park: &Park<'_>,
+) -> Result<(), Failure> {
+    if unconfirmed(&key.public(), park)?.iter().any(is_meant) {
+        warn(&tr!(
+            "an unconfirmed order reaches the park first, so it may fill or become firm"
+        ));
+        let _ = park.send_waiting(key);
+    }
+    Ok(())
+}
+
+/// The orders of a signed event, with the IDs that they get.
+pub(crate) fn orders(event: &SignedEvent) -> Vec<OpenOrder> {
+    let items = (0..).zip(placed_orders(&event.body().action));
+    items
+        .map(|(place, item)| OpenOrder {
+            order: id(event, place),
+            point: item.point,
+            interval: item.interval,
+            side: item.side,
+            quantity: item.quantity,
+            limit: item.limit,
+            reserved: None,
+        })
+        .collect()
+}
+
+fn id(event: &SignedEvent, item: u16) -> String {
+    let body = event.body();
+    let id = OrderId {
+        key: body.author,
+        sequence: body.sequence,
+        item,
+    };
+    id.to_string()
+}
+
+fn is_unchanged(typed: &OpenOrder, open: &OpenOrder) -> bool {
+    (&typed.order, typed.quantity, typed.limit) == (&open.order, open.quantity, open.limit)
+}
+
+fn queue(key: &PublicKey, park: &Park<'_>) -> Result<Vec<SignedEvent>, Failure> {
+    Ok(park.outbox()?.queued(key)?)
+}
+
+fn delivered(key: &PublicKey, park: &Park<'_>) -> Result<Vec<SignedEvent>, Failure> {
+    Ok(park.outbox()?.unreported(key, park.status.park_time_ms)?)
+}
+
+/// A delivered placement's outcome, unless a restore has discarded it, or all of its orders were
+/// cancelled or changed without a fill. The ledger knows that, whichever device did it.
+fn standing(
+    event: &SignedEvent,
+    key: &SigningKey,
+    park: &Park<'_>,
+) -> Result<Option<RecordedEvent>, Failure> {
+    // A node that does not know the event may only be behind, which sending it again settles.
+    let answer = match park.client.event(&event.hash()) {
+        Ok(EventState::Committed(outcome)) => Ok(Outcome::Committed(outcome)),
+        _ => park.client.submit(event, park.settings.timeout),
+    };
+    let outcome = match answer {
+        Ok(Outcome::Committed(outcome)) => outcome,
+        Err(ClientError::Refused(refusal)) if refusal.is_final() => return Ok(None),
+        Ok(Outcome::Pending(_)) => {
+            let detail = tr!("the node is still syncing");
+            return Err(ClientError::NoQuorum { detail }.into());
+        }
+        Err(error) => return Err(error.into()),
+    };
+
+    let participant = park.holder(&key.public())?;
+    let client = park.private_client(key.clone());
+    let typed = orders(event);
+    let intervals = || typed.iter().map(|order| order.interval);
+    let (stands, extent) = match intervals().min().zip(intervals().max()) {
+        Some((from, to)) => {
+            let open = client.orders(participant)?;
+            let fills = client.trades(participant, from, to)?.trades;
+            let stands = |order: &OpenOrder| {
+                open.orders.iter().any(|open| is_unchanged(order, open))
+                    || fills.iter().any(|fill| fill.order == order.order)
+            };
+            (typed.iter().any(stands), open.log)
+        }
+        None => {
+            let now = park.status.next_gate;
+            let blocks = client.bundles(participant, now, now)?;
+            let name = id(event, 0);
+            let is_open = blocks.open.iter().any(|block| block.bundle == name);
+            (is_open, blocks.log)
+        }
+    };
+
+    let is_node_behind = extent.committed <= outcome.leaf;
+    let event = event.clone();
+    Ok((stands || is_node_behind).then_some(RecordedEvent { event, outcome }))
+}
