@@ -146,7 +146,10 @@ pub(super) fn summary(command: &Command) -> String {
 fn overview(root: &Command) -> String {
     let mut lines = vec![summary(root), tr!("Usage: wattle [OPTIONS] [COMMAND]")];
     for role in &ROLES {
-        lines.push((role.title)());
+        lines.push(match role.others {
+            Some(others) => format!("{} {}", (role.title)(), tr!("(see also {})", others)),
+            None => (role.title)(),
+        });
         for name in role.commands.split(' ') {
             let command = root
                 .find_subcommand(name)

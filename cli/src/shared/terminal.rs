@@ -1,5 +1,6 @@
 //! What a command prints and asks.
 
+pub(crate) mod deliveries;
 pub(crate) mod failure;
 pub(crate) mod language;
 pub(crate) mod messages;

@@ -209,5 +209,13 @@ fn add(
             Err(_) => Ok(()),
         },
     )?;
-    recorded.check()
+
+    let is_invited = || matches!(park.role_of(&tenant.public()), Ok(Role::Delegate(_)));
+    match recorded.check() {
+        Err(failure) if is_invited() => Err(failure.with_next(tr!(
+            "ask the park office for another invitation, and run on that computer: wattle login \
+             LINK"
+        ))),
+        checked => checked,
+    }
 }

@@ -9,6 +9,7 @@ use wattle_client::retrying;
 use wattle_formats::event::{Action, rotation_message};
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::registration::{MeterId, Role};
+use wattle_formats::rejection::Rejection;
 
 use crate::shared::client::park::{Park, TENANT_KEY, meter_key};
 use crate::shared::files::secret::{self, make, set_aside, with_suffix};
@@ -113,6 +114,13 @@ fn rotate(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let old = secret::read_key(settings, path)?;
+    if matches!(park.role_of(&old.public()), Ok(Role::Delegate(_))) {
+        return Err(Failure::from(Rejection::NotAllowed).with_next(tr!(
+            "ask the park office to revoke this key and to send a new invitation, and run: wattle \
+             login LINK"
+        )));
+    }
+
     let new_path = with_suffix(path, "new");
     let new = if new_path.exists() {
         inform!("{}", tr!("resuming key rotation to {}", new_path.display()));
@@ -130,7 +138,7 @@ fn rotate(
         recorded.check()?;
         inform!("{}", tr!("The park now accepts only the new key."));
     }
-    set_aside(path, &old)?;
+    set_aside(path, Some(&old))?;
     retrying::rename(&new_path, path)
         .map_err(|error| Failure::file("rename", &new_path, &error))?;
     if park

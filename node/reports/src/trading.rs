@@ -1,5 +1,6 @@
 //! What trading gained, and whether that is the difference between the bills with and without it.
 
+use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{Day, Invoice, RegisteredPoint, Registry, TradingEffects};
 use wattle_formats::bill::{Bill, LineKind};
@@ -14,7 +15,7 @@ use crate::usage::{Charge, Period, Span, Totals};
 
 /// The sums of the lines of a bill, of a draft or of a part of either, in Wh. Every screen takes
 /// its trading figures from here.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct TradedEnergy {
     /// Bought from neighbors, without what was ordered and not used.

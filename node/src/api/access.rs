@@ -168,7 +168,10 @@ pub(super) async fn reader(api: &Api, key: PublicKey) -> Result<Reader, Failure>
         active_role(view, &key).map(checked).transpose()
     });
     reader.await??.ok_or_else(|| {
-        Failure::forbidden("the key is unregistered, revoked or expired; use an active key")
+        Failure::forbidden(
+            "the key is unregistered, revoked or expired; ask the park office for a new \
+             invitation, and open its link or run: wattle login LINK",
+        )
     })
 }
 

@@ -114,7 +114,7 @@ pub(super) fn show(
         remarks.extend(compare::with_trials(park, registry, |records| {
             GapProfiles::of(month, office, records).remarks(records)
         })?);
-        warn_without_payee(&client, office, output)?;
+        warn_without_payee(&client, office)?;
     }
     // A table has no room for them.
     if args.format == ReportFormat::Csv {
@@ -125,17 +125,8 @@ pub(super) fn show(
     print(&report, args.format, output)
 }
 
-fn warn_without_payee(
-    client: &Client,
-    park: wattle_office::Park<'_>,
-    output: &Output<'_>,
-) -> Result<(), Failure> {
-    let Some(terms) = park
-        .registry
-        .month_terms
-        .last()
-        .filter(|_| !output.is_json())
-    else {
+fn warn_without_payee(client: &Client, park: wattle_office::Park<'_>) -> Result<(), Failure> {
+    let Some(terms) = park.registry.month_terms.last() else {
         return Ok(());
     };
     let landlord = accounts::customer(client, terms.terms.residue_owner, park)?;

@@ -69,15 +69,19 @@ pub(crate) fn warn_if_exposed(path: &Path) {
     }
 }
 
-/// Keeps the file of a key that has ended under another name.
-pub(crate) fn set_aside(path: &Path, old: &SigningKey) -> Result<(), Failure> {
-    let kept = with_suffix(path, &format!("old-{}", &old.public().to_string()[..8]));
+/// Keeps the file of a replaced key under another name. Without the key, the file's hash
+/// gives that name.
+pub(crate) fn set_aside(path: &Path, old: Option<&SigningKey>) -> Result<(), Failure> {
+    let name = match old {
+        Some(old) => old.public().to_string(),
+        None => sha256(&[&Zeroizing::new(folder::read(path)?)[..]]).to_string(),
+    };
+    let kept = with_suffix(path, &format!("old-{}", &name[..8]));
     retrying::rename(path, &kept).map_err(|error| Failure::file("rename", path, &error))?;
-    let text = tr!(
-        "the old key is no longer valid; its file was saved as {}",
-        kept.display()
+    inform!(
+        "{}",
+        tr!("the old key's file was saved as {}", kept.display())
     );
-    inform!("{text}");
     Ok(())
 }
 

@@ -264,6 +264,11 @@ impl From<KeyFileError> for Failure {
             KeyFileError::PassphraseNeeded { .. } => failure.with_next(tr!(
                 "specify --passphrase-file FILE, or run the command in a terminal"
             )),
+            KeyFileError::WrongPassphrase { path } if path.ends_with("key.pem") => failure
+                .with_next(tr!(
+                    "try again. A tenant who has forgotten it asks the park office for a new \
+                     invitation, and runs: wattle login LINK"
+                )),
             KeyFileError::NotAKey { .. } => failure.with_next(tr!(
                 "use a key file created by `wattle key new` or `openssl genpkey`"
             )),
@@ -296,6 +301,9 @@ fn missing_key(path: &Path) -> String {
         Some(meter) => tr!(
             "run this command on the host that has the key of meter {}, such as its gateway",
             meter
+        ),
+        None if name == "key.pem" => tr!(
+            "check --data-dir, or ask the park office for an invitation, and run: wattle login LINK"
         ),
         None => tr!("check the path and its permissions, or create a key: wattle key new"),
     }

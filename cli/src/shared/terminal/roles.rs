@@ -8,23 +8,28 @@ pub(crate) struct Role {
     pub(crate) title: fn() -> String,
     first_step: fn() -> String,
     pub(crate) commands: &'static str,
+    /// Those that it only names.
+    pub(crate) others: Option<&'static str>,
 }
 
 pub(crate) const ROLES: [Role; 3] = [
     Role {
         title: || tr!("Tenant:"),
-        first_step: || tr!("wattle login URL (ask your park's operator for the address)"),
+        first_step: || tr!("wattle login LINK (ask the park office for an invitation)"),
         commands: "login status usage bill pool contract buy sell trades",
+        others: Some("orders, cancel, book"),
     },
     Role {
         title: || tr!("Regulator:"),
         first_step: || "wattle verify DIR --policy FILE".to_owned(),
         commands: "export verify",
+        others: None,
     },
     Role {
         title: || tr!("Operator:"),
         first_step: || "wattle setup".to_owned(),
         commands: "study setup node reading billing correct doctor",
+        others: None,
     },
 ];
 

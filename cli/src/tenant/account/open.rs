@@ -29,7 +29,7 @@ pub(crate) fn run(
         Failure::new(
             Exit::Failure,
             tr!("the data directory has no key to sign in with"),
-            tr!("specify one with --key, or create one: wattle key new"),
+            tr!("specify one with --key, or ask the park office for an invitation, and run: wattle login LINK"),
         )
     })?;
     let client = park.private_client(key);

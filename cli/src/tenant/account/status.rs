@@ -7,8 +7,9 @@ use std::path::PathBuf;
 use serde::Serialize;
 use wattle_checks::participant::ParticipantLabel;
 use wattle_checks::price::{PoolHistory, PriceSource};
-use wattle_client::Client;
 use wattle_client::api::{ClearedInterval, OpenOrder, RegisteredPoint, Registry, Trade};
+use wattle_client::{Client, ClientError};
+use wattle_formats::browser::BrowserKey;
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::registration::{ParticipantId, Role};
@@ -17,9 +18,11 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::Price;
 use wattle_office::price_basis;
 use wattle_reports::contracts::{self, awaited_buyers};
+use wattle_reports::daily::Measure;
 use wattle_reports::offers::{Buyer, Offer};
 use wattle_reports::price_basis::PriceBasis;
-use wattle_reports::usage::{Period, Span, Totals};
+use wattle_reports::trading::{self, TradedEnergy};
+use wattle_reports::usage::{Period, Settled, Span, Totals};
 
 use super::balance::AccountReport;
 use crate::shared::client::accounts;
@@ -29,12 +32,15 @@ use crate::shared::client::park::{
 };
 use crate::shared::files::secret;
 use crate::shared::files::settings::Settings;
+use crate::shared::terminal::deliveries::{self, Delivery};
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::roles::first_steps;
 
 /// The number of fills that the summary lists.
 const FILLS_MAX: usize = 4;
+/// A key can be renewed for this long before it expires, so that a monthly visit is warned.
+const RENEWAL_MS: u64 = 35 * 86_400_000;
 
 /// The summary.
 #[derive(Debug, Serialize)]
@@ -69,20 +75,34 @@ struct Overview {
     best_offer: Option<Offer>,
     /// Signed events without outcome.
     waiting: usize,
-    /// Only the text shows it.
-    #[serde(skip)]
+    /// Whether anybody can sell to a tenant, or this tenant has traded.
+    has_market: bool,
+    /// When an invitation's key expires.
+    key_expires_ms: Option<Timestamp>,
+    /// `None` unless the key is a tenant's.
     month: Option<Month>,
+    /// What it cost since yesterday that the meters did not follow the orders.
+    shortfalls: Vec<Delivery>,
 }
 
 /// A tenant's trading in the current month.
-#[derive(Debug)]
+#[derive(Debug, Serialize)]
 struct Month {
-    period: Period,
-    total: Totals,
+    first: DeliveryInterval,
+    #[serde(flatten)]
+    traded: TradedEnergy,
+    /// The gain over grid prices, in nano-yuan.
+    gain: i128,
+    /// What that leaves out.
+    remark: Option<String>,
+    has_estimates: bool,
     /// One sentence for each running solar contract.
     contracts: Vec<String>,
     /// The orders of the last 24 hours that closed without any fill.
     lapsed: usize,
+    /// The source of the figures above, which has their labels.
+    #[serde(skip)]
+    total: Totals,
 }
 
 pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
@@ -111,9 +131,17 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         _ => None,
     };
     let mut overview = fetch_overview(&park, settings, (&registry, key.clone(), role, whose))?;
-    if let Some((key, whose)) = key.zip(whose).filter(|_| !output.is_json()) {
-        overview.month = Some(month(&park.private_client(key), whose, &park, &registry)?);
+    if let Some((key, whose)) = key.zip(whose) {
+        overview.key_expires_ms = expiry(&key, &park)?;
+        let client = park.private_client(key);
+        let month = month(&client, whose, &park, &registry)?;
+        overview.has_market |= (month.traded.bought, month.traded.sold) != (0, 0);
+        overview.month = Some(month);
+        if !overview.recent_fills.is_empty() {
+            overview.shortfalls = shortfalls(&client, whose, &park)?;
+        }
     }
+
     let is_verbose = output.is_verbose();
     output.print(&overview, |writer| {
         text::write(writer, &overview, &registry, &park, is_verbose)
@@ -130,8 +158,13 @@ fn month(
     let period = Period::of(Span::Month, now, park.offset());
     let first = period.first.max(park.genesis.body().first_interval);
     let contracts = client.billing(Some(tenant))?.unwrap_or_default().contracts;
+    let total = accounts::totals(client, tenant, (first.min(now), now))?;
     Ok(Month {
-        period,
+        first: period.first,
+        traded: TradedEnergy::of_totals(&total),
+        gain: Measure::Savings.value(&total.day),
+        remark: trading::remark(&total.day),
+        has_estimates: total.estimated > 0,
         lapsed: client
             .lapsed_orders(
                 tenant,
@@ -139,9 +172,42 @@ fn month(
                 now.plus(ORDER_HORIZON_INTERVALS),
             )?
             .len(),
-        total: accounts::totals(client, tenant, (first.min(now), now))?,
         contracts: contracts::running(&contracts, tenant, now, registry),
+        total,
     })
+}
+
+fn shortfalls(
+    client: &Client,
+    tenant: ParticipantId,
+    park: &Park<'_>,
+) -> Result<Vec<Delivery>, Failure> {
+    let now = DeliveryInterval::containing(park.status.park_time_ms);
+    let today = Period::of(Span::Day, now, park.offset()).first;
+    let yesterday = today.minus(DeliveryInterval::PER_DAY);
+    let first = yesterday.max(park.genesis.body().first_interval).min(now);
+
+    let lines = accounts::current_lines(client, tenant, (first, now))?.into_iter();
+    let settled = Vec::from_iter(lines.map(|line| Settled::new(line, Vec::new(), None)));
+    let mut all = deliveries::by_day(&settled, &[], park.offset());
+    all.retain(Delivery::is_imbalance);
+    Ok(all)
+}
+
+/// When a key expires, if an invitation has authorized it.
+pub(super) fn expiry(key: &SigningKey, park: &Park<'_>) -> Result<Option<Timestamp>, ClientError> {
+    let all = match park.private_client(key.clone()).browser_keys() {
+        // A node from before invitations has no such route.
+        Err(ClientError::Problem(problem)) if problem.status == 404 => return Ok(None),
+        all => all?.keys,
+    };
+    let own = all.iter().find(|known| known.key == key.public());
+    Ok(own.map(BrowserKey::expires))
+}
+
+/// Whether it is time to ask for a new invitation.
+pub(super) fn is_due_for_renewal(expires: Timestamp, park: &Park<'_>) -> bool {
+    expires <= park.status.park_time_ms.plus_millis(RENEWAL_MS)
 }
 
 /// The user's key, whatever its role.
@@ -211,7 +277,11 @@ fn fetch_overview(
         expected_pool_price: expected.map(|it| it.price),
         expected_pool_price_source: expected.map(|it| it.source),
         prices,
+        has_market: trading::has_sellers(registry, next)
+            || open_orders + recent_fills.len() + waiting_offers.len() > 0,
+        key_expires_ms: None,
         month: None,
+        shortfalls: Vec::new(),
         recent_fills,
         waiting_offers,
         // What an offer would save is unknown without the retail prices.

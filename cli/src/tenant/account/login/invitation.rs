@@ -1,9 +1,12 @@
 //! Accepts an invitation as a phone does. Whoever relays the request could match its six digits, so
 //! the link names the park, and the key that results has a phone's limits.
 
+use std::path::Path;
+
 use tr::tr;
-use wattle_client::ClientError;
 use wattle_client::api::JoinRequest;
+use wattle_client::keyfile::{self, KeyFileError};
+use wattle_client::{ClientError, retrying};
 use wattle_formats::browser::browser_key_message;
 use wattle_formats::hash::Hash;
 use wattle_formats::hex;
@@ -110,18 +113,50 @@ impl Link {
         }
 
         let path = settings.key_path(TENANT_KEY)?;
-        let present = status::key_file(settings)?.filter(|file| file.is_file());
-        let present = match present {
-            Some(file) if file != path => return Ok(unused()),
-            Some(file) => Some(secret::read_key(settings, &file)?),
-            None => None,
-        };
-        let present = present.map(|key| Ok::<_, Failure>((standing(&key, park)?, key)));
-        let present = present.transpose()?;
-        if matches!(present, Some((Standing::Valid, _))) {
+        if status::key_file(settings)?.is_some_and(|file| file.is_file() && file != path) {
             return Ok(unused());
         }
+        match standing(&path, park)? {
+            Standing::Valid => Ok(unused()),
+            present @ (Standing::Missing | Standing::Unregistered(_)) => {
+                self.join(&path, present, no_passphrase, park)
+            }
+            present => self.renew(&path, &present, no_passphrase, park),
+        }
+    }
 
+    /// The present key stays in use until the office has confirmed its successor.
+    fn renew(
+        &self,
+        path: &Path,
+        present: &Standing,
+        no_passphrase: bool,
+        park: &Park<'_>,
+    ) -> Result<String, Failure> {
+        let next = secret::with_suffix(path, "invited");
+        let joined = match standing(&next, park)? {
+            Standing::Valid => tr!("next: wattle status"),
+            earlier => self.join(&next, earlier, no_passphrase, park)?,
+        };
+
+        secret::set_aside(path, None)?;
+        retrying::rename(&next, path).map_err(|error| Failure::file("rename", &next, &error))?;
+        if matches!(present, Standing::Locked) {
+            warn(&tr!(
+                "the old key may still be valid, so ask the park office to revoke it"
+            ));
+        }
+        Ok(joined)
+    }
+
+    /// Gets the key in a file authorized, or a new one in its place.
+    fn join(
+        &self,
+        path: &Path,
+        present: Standing,
+        no_passphrase: bool,
+        park: &Park<'_>,
+    ) -> Result<String, Failure> {
         let Some(tenant) = park.client.invited_tenant(&self.id).map_err(unavailable)? else {
             return Err(Failure::usage(
                 tr!("this invitation is for the park's staff"),
@@ -130,10 +165,11 @@ impl Link {
         };
         let key = match present {
             // An interrupted login continues with its key.
-            Some((Standing::Unregistered, key)) => key,
-            ended => {
-                ended.map_or(Ok(()), |(_, old)| secret::set_aside(&path, &old))?;
-                secret::make(settings, &path, no_passphrase)?
+            Standing::Unregistered(key) => *key,
+            Standing::Missing => secret::make(park.settings, path, no_passphrase)?,
+            _ => {
+                secret::set_aside(path, None)?;
+                secret::make(park.settings, path, no_passphrase)?
             }
         };
 
@@ -186,30 +222,56 @@ impl Link {
     }
 }
 
-/// What the park makes of a key.
+/// What the park makes of a key file.
 enum Standing {
-    Unregistered,
+    Missing,
+    /// It cannot be opened, and its owner wants another.
+    Locked,
+    Unregistered(Box<SigningKey>),
     Valid,
-    /// It is revoked or has expired.
-    Ended,
+    /// It is revoked, has expired, or will soon.
+    Ending,
 }
 
-fn standing(key: &SigningKey, park: &Park<'_>) -> Result<Standing, Failure> {
+fn standing(path: &Path, park: &Park<'_>) -> Result<Standing, Failure> {
+    if !path.is_file() {
+        return Ok(Standing::Missing);
+    }
+    let key = match secret::read_key(park.settings, path) {
+        Ok(key) => key,
+        Err(_) if is_given_up(path, park.settings) => return Ok(Standing::Locked),
+        Err(failure) => return Err(failure),
+    };
+
     let registered = match park.client.key(&key.public()) {
-        Err(error) if has_status(&error, 404) => return Ok(Standing::Unregistered),
+        Err(error) if has_status(&error, 404) => return Ok(Standing::Unregistered(Box::new(key))),
         registered => registered?,
     };
     if registered.revoked.is_some() {
-        return Ok(Standing::Ended);
+        return Ok(Standing::Ending);
+    }
+    if !matches!(registered.role, Role::Tenant(_) | Role::Delegate(_)) {
+        return Ok(Standing::Valid);
     }
 
-    // Only a phone's key expires, and it is a tenant's, who may list its own.
-    let is_tenants = matches!(registered.role, Role::Tenant(_));
-    match park.private_client(key.clone()).browser_keys() {
-        Err(error) if has_status(&error, 403) && is_tenants => Ok(Standing::Ended),
-        Err(error) if !has_status(&error, 403) => Err(error.into()),
-        _ => Ok(Standing::Valid),
+    match status::expiry(&key, park) {
+        Err(error) if has_status(&error, 403) => Ok(Standing::Ending),
+        Ok(Some(expires)) if status::is_due_for_renewal(expires, park) => Ok(Standing::Ending),
+        expiry => Ok(expiry.map(|_| Standing::Valid)?),
     }
+}
+
+/// Asks about a key whose passphrase is unknown or whose file is damaged.
+fn is_given_up(path: &Path, settings: &Settings) -> bool {
+    let is_closed = matches!(
+        keyfile::read(path, None),
+        Err(KeyFileError::PassphraseNeeded { .. } | KeyFileError::NotAKey { .. })
+    );
+    let question = tr!(
+        "{} cannot be opened. Keep it under another name, and join with a new key?",
+        path.display()
+    );
+    is_closed && question::ask_yes_no(settings, &question) == Some(true)
 }
 
 fn has_status(error: &ClientError, status: u16) -> bool {

@@ -12,14 +12,16 @@ use wattle_market::units::Price;
 use wattle_reports::labels::role_name;
 use wattle_reports::offers::{Offer, period_text};
 use wattle_reports::trading;
+use wattle_reports::usage::{Period, Span};
 use wattle_words::document::Block;
 use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::{line, paragraph};
 use wattle_words::text::printable;
 
-use super::{Month, Overview};
+use super::{Month, Overview, is_due_for_renewal};
 use crate::shared::client::park::Park;
+use crate::shared::terminal::deliveries;
 use crate::shared::terminal::trade_table;
 
 pub(super) fn write(
@@ -30,6 +32,16 @@ pub(super) fn write(
     is_verbose: bool,
 ) -> io::Result<()> {
     writeln!(writer, "{}\n", title(overview, park))?;
+    let expires = overview.key_expires_ms;
+    if let Some(expires) = expires.filter(|expires| is_due_for_renewal(*expires, park)) {
+        let text = tr!(
+            "Your key expires at {}. Ask the park office for a new invitation, and run: wattle \
+             login LINK",
+            wattle_words::moment::minute_text(expires, park.offset())
+        );
+        paragraph(writer, &text)?;
+        writeln!(writer)?;
+    }
     let month = LocalMonth::of(
         DeliveryInterval::containing(overview.park_time_ms),
         park.offset(),
@@ -41,9 +53,9 @@ pub(super) fn write(
     if let Some(month) = overview
         .month
         .as_ref()
-        .filter(|_| !overview.points.is_empty())
+        .filter(|_| overview.has_market && !overview.points.is_empty())
     {
-        write_month(writer, month)?;
+        write_month(writer, month, park.offset())?;
     }
     if let Some(balance) = &overview.balance {
         balance.write(writer)?;
@@ -65,11 +77,16 @@ pub(super) fn write(
         trade_table::table(park, &overview.recent_fills).write(writer, "")?;
         writeln!(writer)?;
     }
+    if !overview.shortfalls.is_empty() {
+        writeln!(writer, "{}", tr!("Ordered, but not delivered or used"))?;
+        deliveries::table(&overview.shortfalls).write(writer, "")?;
+        writeln!(writer)?;
+    }
     if is_verbose && !overview.points.is_empty() {
         points(overview, registry, park).write(writer, "")?;
         writeln!(writer)?;
     }
-    if is_verbose || overview.participant.is_none() {
+    if is_verbose || overview.has_market && overview.participant.is_none() {
         write_lines(writer, &market(overview, registry, park))?;
     }
     next_steps(overview)
@@ -103,17 +120,16 @@ fn title(overview: &Overview, park: &Park<'_>) -> String {
     tr!("{1} · {0} · park time {2}", who, name, now)
 }
 
-fn write_month(writer: &mut dyn Write, month: &Month) -> io::Result<()> {
-    let title = match month.total.estimated {
-        0 => tr!("{} so far", month.period.name()),
-        _ => tr!("{} so far, including estimates", month.period.name()),
+fn write_month(writer: &mut dyn Write, month: &Month, offset: i16) -> io::Result<()> {
+    let name = Period::of(Span::Month, month.first, offset).name();
+    let title = if month.has_estimates {
+        tr!("{} so far, including estimates", name)
+    } else {
+        tr!("{} so far", name)
     };
     writeln!(writer, "{title}")?;
     Block::Figures(trading::figures(&month.total)).write_text(writer)?;
-    for text in trading::remark(&month.total.day)
-        .iter()
-        .chain(&month.contracts)
-    {
+    for text in month.remark.iter().chain(&month.contracts) {
         paragraph(writer, text)?;
     }
     writeln!(writer)
@@ -150,7 +166,7 @@ fn open_items(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Vec<
     let outside = overview
         .points
         .iter()
-        .filter(|it| !it.enrolled && it.scheduled.is_none());
+        .filter(|it| overview.has_market && !it.enrolled && it.scheduled.is_none());
     let mut lines = Vec::from_iter(outside.map(|it| {
         tr!(
             "Pool         point {0} does not trade: wattle pool set --enroll --point {0}",
@@ -261,13 +277,17 @@ fn last_price(overview: &Overview) -> Option<(&ClearedInterval, Price)> {
 /// The suggested next commands for the user's role.
 fn next_steps(overview: &Overview) -> Vec<String> {
     match (&overview.role, &overview.key) {
-        (_, None) => vec![tr!("next: wattle key new")],
+        (_, None) => vec![tr!(
+            "next: ask the park office for an invitation, and run: wattle login LINK"
+        )],
         (None, Some(key)) => vec![tr!(
             "next: send this public key to your park's registrar: {}",
             key
         )],
         (Some(Role::Tenant(_) | Role::Delegate(_)), _) => vec![if overview.points.is_empty() {
             tr!("next: ask your park's registrar to register a metering point for you")
+        } else if !overview.has_market {
+            tr!("See also: wattle usage, wattle bill")
         } else {
             tr!("See also: wattle trades, wattle usage, wattle bill, wattle status --verbose")
         }],
