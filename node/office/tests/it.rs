@@ -12,6 +12,7 @@ mod it {
     mod billing_sheet;
     mod bills;
     mod browser_changes;
+    mod comparison;
     mod curves;
     mod derived_entries;
     mod doubts;

@@ -166,7 +166,10 @@ fn last_bill(page: &Home, details: &Details<'_>, links: Links) -> Markup {
                 (bills::change(&change, false))
             }
         }
-        div id="hours" { (facts(&hours)) }
+        div id="hours" {
+            @if last.is_some() && !hours.is_empty() { h3 { (tr!("Today's prices")) } }
+            (facts(&hours))
+        }
         @if is_untimed { p.soft { (tr!("Your meter does not record the hours.")) } }
         @match hand_read {
             Some(Some(bill)) => (traded(&bill.trading_figures(), &bill.usage(), details.contracts)),

@@ -81,6 +81,12 @@ pub(super) fn replaces_terms(
     {
         return false;
     }
+    // So is the park's first tariff, if it was entered before the tenant moved in.
+    let mut earlier = all.backdated.iter().filter(|other| other.event < own.event);
+    let is_first_tariff = is_tariff(own) && !earlier.any(is_tariff);
+    if is_first_tariff && points.clone().all(|row| row.point.from > own.last) {
+        return false;
+    }
     if is_set_by_utility_bill(own, month, all, registry) {
         return false;
     }
@@ -161,7 +167,7 @@ fn is_set_by_utility_bill(
         }
 }
 
-fn has(invoice: &Invoice, is_wanted: impl Fn(LineKind) -> bool) -> bool {
+pub(super) fn has(invoice: &Invoice, is_wanted: impl Fn(LineKind) -> bool) -> bool {
     let mut lines = invoice.billing.iter().flat_map(|it| &it.bill.lines);
     lines.any(|it| is_wanted(it.kind))
 }

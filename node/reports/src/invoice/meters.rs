@@ -280,6 +280,9 @@ impl Bill {
             }
         }
         let details = self.invoice.billing.as_ref();
+        let has_monthly = super::changes::has(&self.invoice, |kind| {
+            matches!(kind, LineKind::Demand | LineKind::Capacity | LineKind::Fee)
+        });
         for point in &self.invoice.points {
             let share =
                 details.and_then(|it| it.occupancy.iter().find(|it| it.point == point.point));
@@ -305,7 +308,7 @@ impl Bill {
                     text
                 });
             }
-            if let Some(share) = share.filter(|it| it.occupied < it.intervals) {
+            if let Some(share) = share.filter(|it| has_monthly && it.occupied < it.intervals) {
                 remarks.push(tr!(
                     "Monthly charges for point {0} are prorated: {1} of {2} days.",
                     id,

@@ -10,6 +10,7 @@ use wattle_market::units::Price;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
+use super::meters::days;
 use crate::account::{Customer, fen};
 
 /// A bill against that of the month before. Amounts are nano-yuan in whole fen.
@@ -34,6 +35,9 @@ pub struct BillChange {
     pub energy: i128,
     /// The previous and the current average price of that energy; null without any.
     pub prices: [Option<Price>; 2],
+    /// The 15-minute intervals that the previous and the current bill cover; null if both cover
+    /// their whole month.
+    pub intervals: Option<[u32; 2]>,
 }
 
 /// The sums of one bill.
@@ -43,6 +47,8 @@ struct Sums {
     energy_charges: i128,
     other_charges: i128,
     sales: i128,
+    /// The intervals of the point that was active longest, and whether that is less than the month.
+    occupancy: Option<(u32, bool)>,
 }
 
 impl BillChange {
@@ -56,7 +62,10 @@ impl BillChange {
         let prices = [before.price(), now.price()];
         let energy = now.energy - before.energy;
         let from_energy = fen(energy * prices[0].or(prices[1]).map_or(0, |price| price.0.into()));
+        let lengths = before.occupancy.zip(now.occupancy);
+        let partial = lengths.filter(|(before, now)| before.1 || now.1);
         Some(BillChange {
+            intervals: partial.map(|(before, now)| [before.0, now.0]),
             previous_month,
             previous_total: before.total(),
             total: now.total() - before.total(),
@@ -73,10 +82,17 @@ impl BillChange {
     pub fn headline(&self) -> String {
         let amount = shown::money(self.total.abs());
         let month = self.previous_month;
-        match self.total {
-            ..0 => tr!("{0} less than in {1}", amount, month),
+        let is_earner = self.previous_total < 0 && self.previous_total + self.total < 0;
+        let difference = match self.total {
             0 => tr!("The same as in {}", month),
+            ..0 if is_earner => tr!("You earned {0} more than in {1}", amount, month),
+            1.. if is_earner => tr!("You earned {0} less than in {1}", amount, month),
+            ..0 => tr!("{0} less than in {1}", amount, month),
             1.. => tr!("{0} more than in {1}", amount, month),
+        };
+        match self.intervals.map(|both| both.map(days)) {
+            Some([before, now]) => tr!("{0} ({1} days against {2})", difference, now, before),
+            None => difference,
         }
     }
 
@@ -100,6 +116,12 @@ impl BillChange {
             );
         }
 
+        // The amount is the effect on the bill, so its sign is the opposite of the income's.
+        let sales = match self.from_sales {
+            ..0 => tr!("More income from sales"),
+            _ => tr!("Less income from sales"),
+        };
+
         let parts = [
             (energy, self.from_energy),
             (prices, self.from_prices),
@@ -107,7 +129,7 @@ impl BillChange {
                 tr!("Capacity, fees and other charges"),
                 self.from_other_charges,
             ),
-            (tr!("Sales"), self.from_sales),
+            (sales, self.from_sales),
         ];
         let changed = parts.into_iter().filter(|(_, amount)| *amount != 0);
         changed
@@ -128,8 +150,14 @@ impl BillChange {
 
 impl Sums {
     fn of(invoice: &Invoice) -> Option<Sums> {
-        let mut sums = Sums::default();
-        for line in &invoice.billing.as_ref()?.bill.lines {
+        let details = invoice.billing.as_ref()?;
+        let longest = details.occupancy.iter().max_by_key(|point| point.occupied);
+        let mut sums = Sums {
+            occupancy: longest.map(|point| (point.occupied, point.occupied < point.intervals)),
+            ..Sums::default()
+        };
+
+        for line in &details.bill.lines {
             let amount = i128::from(line.amount.0);
             match line.kind {
                 LineKind::Wheeling | LineKind::Losses => sums.energy_charges += amount,
