@@ -44,6 +44,22 @@ impl FoundingFixture {
             .unwrap()
     }
 
+    /// A program that runs beside the data directories, and finds `wattle` by its name.
+    pub(crate) fn beside(&self, program: &str) -> Command {
+        let programs = self.wattle.parent().unwrap().display();
+        let mut command = Command::new(program);
+        command
+            .current_dir(self.folder.path())
+            .env(
+                "PATH",
+                format!("{programs}:{}", std::env::var("PATH").unwrap()),
+            )
+            .env("SHELL", "/bin/sh")
+            .env_remove("WATTLE_URL")
+            .env_remove("WATTLE_CA");
+        command
+    }
+
     #[track_caller]
     pub(crate) fn done(&self, data: &str, line: &str) -> (String, String) {
         let output = self.run(data, line);

@@ -46,6 +46,8 @@ mod strategy;
 mod study;
 mod surveillance;
 mod tenant;
+mod tenant_keys;
+mod tenant_retries;
 mod tidy;
 mod tour;
 mod verifier;

@@ -5,7 +5,7 @@ use std::fs;
 use serde_json::{Value, json};
 use wattle_testnet::park::wait_for;
 
-use crate::founding::{FoundingFixture, at_month_end};
+use crate::founding::{FoundingFixture, at_month_end, starting_at};
 use crate::patience::PATIENCE;
 
 /// 1 March 2027, 11:00 in Shanghai: day 20,878 since 1970, at 03:00 UTC.
@@ -29,12 +29,20 @@ fn register(park: &FoundingFixture, url: &str) {
     park.done("mill", &format!("login {url}"));
 }
 
+/// A park with the tenant `mill`, the address of its node, and a function that sets its clock.
+pub(crate) fn started() -> (FoundingFixture, String, impl Fn(&str)) {
+    let (mut park, advance, _) = starting_at("2027-02-28T23:30", "2027-02-28T23:00");
+    let address = park.start();
+    register(&park, &format!("http://{address}"));
+    (park, address, advance)
+}
+
 #[track_caller]
-fn ask(park: &FoundingFixture, line: &str) -> Value {
+pub(crate) fn ask(park: &FoundingFixture, line: &str) -> Value {
     serde_json::from_str(&park.done("mill", &format!("{line} --json")).0).unwrap()
 }
 
-fn code(park: &FoundingFixture, line: &str) -> i32 {
+pub(crate) fn code(park: &FoundingFixture, line: &str) -> i32 {
     park.run("mill", line).status.code().unwrap()
 }
 
