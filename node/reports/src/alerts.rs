@@ -4,6 +4,7 @@
 //! its ID until the account's next bill, note or payment, however the balance moves in between.
 
 mod text;
+mod topic;
 
 pub use text::test_message;
 
@@ -13,7 +14,6 @@ use wattle_client::api::Registry;
 use wattle_client::api::{Fault, FaultCode};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::metering::MeteringChange;
-use wattle_formats::registration::NodeId;
 use wattle_formats::registration::{MeterId, Participant, ParticipantId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
@@ -23,6 +23,7 @@ use crate::account::{Customer, EntryKind, bill_number, fen};
 use crate::changes::{ChangeDetails, is_tariff};
 use crate::payment::Date;
 use crate::receivables::Receivable;
+use topic::{CHANGED, FAULT, OFF_GRID, PUBLICATION, SWITCH_OFF, Topic, UNSIGNED};
 
 /// A balance is low if it lasts fewer days.
 pub const LOW_DAYS: u64 = 7;
@@ -30,19 +31,6 @@ pub const LOW_DAYS: u64 = 7;
 pub const RECENT_DAYS: i64 = 15;
 /// A meter is offline after two hours without a reading, which allows for a gateway restart.
 pub const OFFLINE_INTERVALS: u64 = 8;
-
-/// The start of the ID of [`Recipient::unsigned`].
-const UNSIGNED: &str = "unsigned/";
-/// The start of the ID of [`Recipient::changed`].
-const CHANGED: &str = "browser-changes/";
-/// The start of the ID of [`Recipient::publication`].
-const PUBLICATION: &str = "public-totals/";
-/// The start of the ID of [`Recipient::off_grid`].
-const OFF_GRID: &str = "off-grid/";
-/// The start of the ID of [`Recipient::switch_off`].
-const SWITCH_OFF: &str = "switch-off/";
-/// The ID prefix of a fault alert. `Kind` cannot be extended, so faults use `Kind::BackupOverdue`.
-const FAULT: &str = "fault/";
 
 /// Something that a tenant or the office should know.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -476,68 +464,47 @@ impl Alert {
 
     /// The month that has unsigned derived actions, if that is what it reports.
     pub fn unsigned_month(&self) -> Option<&str> {
-        self.subject().strip_prefix(UNSIGNED)
+        match self.topic() {
+            Topic::Unsigned { month } => Some(month),
+            _ => None,
+        }
     }
 
     /// Whether it reports an outage of the grid, rather than a fault of a meter.
     pub fn is_off_grid(&self) -> bool {
-        self.id.starts_with(OFF_GRID)
-    }
-
-    /// The point whose switch-off test it concerns, if it does.
-    fn tested_point(&self) -> Option<&str> {
-        self.subject().strip_prefix(SWITCH_OFF)
-    }
-
-    /// The month whose changes the treasurer should see, if that is what it reports.
-    fn changed_month(&self) -> Option<&str> {
-        self.subject().strip_prefix(CHANGED)
-    }
-
-    /// The fault that it reports. Its only details are the addresses of a clone.
-    fn fault(&self) -> Option<Fault> {
-        let (code, node) = self.subject().strip_prefix(FAULT)?.split_once('/')?;
-        let mut fault = Fault::new(
-            FaultCode::named(code),
-            node.parse().ok().filter(|id| *id > 0).map(NodeId),
-        );
-        let (_, occurrence) = self.id.split_once('@').unwrap_or_default();
-        fault.subject = occurrence.split_once('/').map(|(_, it)| it.to_owned());
-        Some(fault)
+        matches!(self.topic(), Topic::OffGrid(_))
     }
 
     /// Whether it concerns every tenant, and contains no tenant's data.
     pub fn is_for_everyone(&self) -> bool {
         self.participant.is_none()
-            && self.unsigned_month().is_none()
-            && self.changed_month().is_none()
+            && !matches!(self.topic(), Topic::Unsigned { .. } | Topic::Changed { .. })
             && matches!(self.event, Event::Correction(Correction::Terms { .. }))
     }
 
     /// The page with the details.
     pub fn path(&self) -> String {
         let Some(ParticipantId(id)) = self.participant else {
-            return if self.is_for_everyone() {
-                "/"
-            } else if self.unsigned_month().is_some() {
-                "/office/draft"
-            } else if self.kind() == Kind::BackupOverdue
-                || self.is_off_grid()
-                || self.changed_month().is_some()
-            {
-                "/office"
-            } else {
-                "/office/meters/offline"
+            return match self.topic() {
+                _ if self.is_for_everyone() => "/",
+                Topic::Unsigned { .. } => "/office/draft",
+                Topic::Fault(_)
+                | Topic::OffGrid(_)
+                | Topic::Changed { .. }
+                | Topic::Plain(Event::BackupOverdue) => "/office",
+                _ => "/office/meters/offline",
             }
             .to_owned();
         };
-        if let Some(point) = self.tested_point() {
-            return format!("/participants/{id}/efficiency?point={point}");
-        }
-        match &self.event {
-            _ if self.id.starts_with(PUBLICATION) => "/".to_owned(),
-            Event::Bill { month, .. } => format!("/participants/{id}/bills/{month}"),
-            Event::MeterOffline(_) | Event::Correction(Correction::Meter { .. }) => {
+
+        match self.topic() {
+            Topic::SwitchOff { point, .. } => {
+                format!("/participants/{id}/efficiency?point={point}")
+            }
+            Topic::Publication => "/".to_owned(),
+            Topic::Plain(Event::Bill { month, .. }) => format!("/participants/{id}/bills/{month}"),
+            Topic::OffGrid(_)
+            | Topic::Plain(Event::MeterOffline(_) | Event::Correction(Correction::Meter { .. })) => {
                 format!("/participants/{id}/energy")
             }
             _ => format!("/participants/{id}/bills"),
@@ -551,6 +518,8 @@ fn money(nano: i128) -> Money {
 
 #[cfg(test)]
 mod tests {
+    use wattle_formats::registration::NodeId;
+
     use super::*;
 
     fn yuan(amount: i64) -> Money {

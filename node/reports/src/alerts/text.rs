@@ -2,62 +2,68 @@
 
 use tr::tr;
 use wattle_checks::fault::describe;
-use wattle_client::api::FaultCode;
+use wattle_client::api::{Fault, FaultCode};
 use wattle_market::units::Money;
 use wattle_words::moment;
 use wattle_words::shown::{self, amount};
 use wattle_words::text::one_line;
 
+use super::topic::Topic;
 use super::{Alert, Correction, Event, OfflineMeter};
 
 impl Alert {
     /// A heading in the current language.
     pub fn title(&self) -> String {
-        match &self.event {
-            Event::Arrears {
-                overdue: Money::ZERO,
-                ..
-            } => tr!("Account in arrears"),
-            Event::Arrears { .. } => tr!("Payment overdue"),
-            Event::LowBalance { .. } => tr!("Low balance"),
-            Event::MeterOffline(_) if self.is_off_grid() => tr!("Off the grid"),
-            Event::MeterOffline(meter) if meter.is_hand_read => tr!("Meter reading overdue"),
-            Event::MeterOffline(meter) if meter.is_held => tr!("Meter held"),
-            Event::MeterOffline(_) => tr!("Meter offline"),
-            Event::BackupOverdue if self.fault().is_some() => tr!("System fault"),
-            Event::BackupOverdue => tr!("Backup overdue"),
-            Event::Bill { .. } => tr!("New bill"),
-            Event::Correction(_) if self.unsigned_month().is_some() => tr!("Signature needed"),
-            Event::Correction(_) if self.tested_point().is_some() => tr!("Switch-off test"),
-            Event::Correction(_) if self.changed_month().is_some() => tr!("Changes to check"),
-            Event::Correction(_) if self.id.starts_with(super::PUBLICATION) => {
-                tr!("Public park totals")
-            }
-            Event::Correction(_) => tr!("Billing correction"),
+        match self.topic() {
+            Topic::Unsigned { .. } => tr!("Signature needed"),
+            Topic::Changed { .. } => tr!("Changes to check"),
+            Topic::Publication => tr!("Public park totals"),
+            Topic::OffGrid(_) => tr!("Off the grid"),
+            Topic::SwitchOff { .. } => tr!("Switch-off test"),
+            Topic::Fault(_) => tr!("System fault"),
+            Topic::Plain(event) => match event {
+                Event::Arrears {
+                    overdue: Money::ZERO,
+                    ..
+                } => tr!("Account in arrears"),
+                Event::Arrears { .. } => tr!("Payment overdue"),
+                Event::LowBalance { .. } => tr!("Low balance"),
+                Event::MeterOffline(meter) if meter.is_hand_read => tr!("Meter reading overdue"),
+                Event::MeterOffline(meter) if meter.is_held => tr!("Meter held"),
+                Event::MeterOffline(_) => tr!("Meter offline"),
+                Event::BackupOverdue => tr!("Backup overdue"),
+                Event::Bill { .. } => tr!("New bill"),
+                Event::Correction(_) => tr!("Billing correction"),
+            },
         }
     }
 
     /// The details on one line, in the current language.
     pub fn text(&self) -> String {
-        if let Some(fault) = self.fault() {
-            let problem = describe(&fault);
-            let text = tr!(
-                "Ask the operator to run wattle doctor, because {}.",
-                problem.what
-            );
-            return match fault.code {
-                FaultCode::NodeCloned => tr!("{0} Remedy: {1}.", text, problem.mend),
-                _ => text,
-            };
-        }
-        if let Some(month) = self.changed_month() {
-            return tr!(
+        match self.topic() {
+            Topic::Unsigned { month } => tr!(
+                "Prices, hours or readings of {} wait for the registrar's signature. Run wattle \
+                 sign before the month closes, or its bills will be wrong.",
+                month
+            ),
+            Topic::Changed { month } => tr!(
                 "Bills or checks of {} are unusual after changes in a browser. The treasurer \
                  should run wattle sign to see them.",
                 month
-            );
+            ),
+            Topic::Publication => tr!(
+                "Visitors now see the park's rounded totals, which include your plant's \
+                 generation. Your consumption stays private."
+            ),
+            Topic::OffGrid(meter) => one_line(&self.offline(meter)),
+            Topic::SwitchOff { text, .. } => one_line(text),
+            Topic::Fault(fault) => fault_text(&fault),
+            Topic::Plain(event) => one_line(&self.event_text(event)),
         }
-        one_line(&match &self.event {
+    }
+
+    fn event_text(&self, event: &Event) -> String {
+        match event {
             Event::Arrears {
                 owed,
                 overdue: Money::ZERO,
@@ -90,10 +96,6 @@ impl Alert {
                 )
             }
             Event::MeterOffline(meter) => self.offline(meter),
-            _ if self.id.starts_with(super::PUBLICATION) => tr!(
-                "Visitors now see the park's rounded totals, which include your plant's \
-                 generation. Your consumption stays private."
-            ),
             Event::BackupOverdue => tr!(
                 "The ledger has not been backed up for over an hour. Ask the operator to run \
                  wattle doctor."
@@ -106,20 +108,8 @@ impl Alert {
                 )
             }
             Event::Bill { month, total } => tr!("The bill for {0} is {1}.", month, amount(*total)),
-            Event::Correction(Correction::Terms { reason, .. })
-                if self.tested_point().is_some() =>
-            {
-                reason.clone()
-            }
-            Event::Correction(correction) => match self.unsigned_month() {
-                Some(month) => tr!(
-                    "Prices, hours or readings of {} wait for the registrar's signature. Run wattle \
-                     sign before the month closes, or its bills will be wrong.",
-                    month
-                ),
-                None => self.correction(correction),
-            },
-        })
+            Event::Correction(correction) => self.correction(correction),
+        }
     }
 
     fn offline(&self, meter: &OfflineMeter) -> String {
@@ -202,6 +192,18 @@ impl Alert {
                 )
             }
         }
+    }
+}
+
+fn fault_text(fault: &Fault) -> String {
+    let problem = describe(fault);
+    let text = tr!(
+        "Ask the operator to run wattle doctor, because {}.",
+        problem.what
+    );
+    match fault.code {
+        FaultCode::NodeCloned => tr!("{0} Remedy: {1}.", text, problem.mend),
+        _ => text,
     }
 }
 
