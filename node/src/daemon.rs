@@ -8,7 +8,8 @@ pub use allocator::tune_allocator;
 
 use crate::api::{self, Api, Live, Shared, Traffic};
 use crate::clock::{Clock, wall_ms};
-use crate::clones::{self, Detector};
+use crate::clones::Detector;
+use crate::clones::marker::{self, Stopped};
 use crate::config::Config;
 use crate::event_loop::{self, EventLoop, Handle, LoopError, Receiver, SharedClock};
 use crate::evidence::{self, EvidenceStore};
@@ -21,6 +22,7 @@ use crate::network::{self, NetworkEvent, Outbound};
 use crate::notices::Notices;
 use crate::panics;
 use crate::recorder::Recorder;
+use crate::replacement::Lookout;
 use crate::restore;
 use crate::scrub::{self, PeerHistory, PieceInbox};
 use crate::sessions::Sessions;
@@ -101,7 +103,7 @@ enum Command {
         #[arg(long, value_name = "DIR")]
         from: PathBuf,
     },
-    /// Let a node start again that stopped because another machine ran with its keys.
+    /// Let a node start again that gave way to a clone of itself, or to a restore.
     ///
     /// Switch that machine off permanently first. If it has recorded more, copy its data instead.
     Reinstate {
@@ -149,7 +151,7 @@ pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>
             wattle_client::system::exit_on_signals_as_init();
             restore::run(&config, &from)
         }
-        Command::Reinstate { config } => clones::marker::remove(&config),
+        Command::Reinstate { config } => marker::remove(&config),
         Command::ParseUpload(job) => job.serve(),
         Command::TestWebhook { config, name } => webhooks::send_test(&config, &name),
     };
@@ -166,7 +168,7 @@ fn run(path: &Path, version: &'static str, stall_timeout_s: u32) -> anyhow::Resu
     watchdog::start(stall_timeout_s).context("cannot start the watchdog")?;
     let watched = watchdog::watch();
     let config = Config::load(path).context("cannot start the node")?;
-    clones::marker::check(&config.data_dir)?;
+    marker::check(&config.data_dir)?;
     drop(watched);
     folder::create(&config.data_dir).with_context(|| {
         format!(
@@ -263,7 +265,14 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     let pieces = Arc::new(PieceInbox::default());
     let deliver = deliver_to(handle.clone(), Arc::clone(&pieces));
     let (outbound, p2p_addr) = network::start(&config, deliver, stopped.clone()).await?;
-    let ended = start_loop(event_loop, receiver, outbound.clone())?;
+    let mut ended = std::pin::pin!(start_loop(event_loop, receiver, outbound.clone())?);
+
+    let lookout = Lookout::new(&config, handle.clone(), outbound.clone())?;
+    if let Some(replacement) = lookout.round().await {
+        let stopped = Stopped::by_restore(&replacement);
+        return Err(give_way(stopped, &config.data_dir, &stop, &handle, ended).await);
+    }
+
     let witnesses = Witnesses::open(&config.data_dir.join("witnesses"), &config.witnesses)?;
     witnesses.start(&history, &config.genesis.origin())?;
     if let Some(recorder) = Recorder::open(&config, api_addr)? {
@@ -340,17 +349,17 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     let server = tokio::spawn(api::serve(listener, router, traffic, tls, stopped));
     write_ready_file(&ready_file, api_addr, p2p_addr)?;
 
-    let mut ended = std::pin::pin!(ended);
+    let displaced = async {
+        tokio::select! {
+            Ok(pair) = gossip => Stopped::by_clone(&pair),
+            replacement = lookout.watch() => Stopped::by_restore(&replacement),
+        }
+    };
     let asked = tokio::select! {
         () = stop_signal.wait_for_signal() => None,
         result = ended.as_mut() => Some(result),
-        Ok(pair) = gossip => {
-            // The network stops first, so that this clone acknowledges nothing more.
-            let _ = stop.send(true);
-            let _watched = watchdog::watch();
-            let error = clones::marker::write(&config.data_dir, &pair);
-            handle.stop().await;
-            let _ = ended.as_mut().await;
+        stopped = displaced => {
+            let error = give_way(stopped, &config.data_dir, &stop, &handle, ended.as_mut()).await;
             Some(Ok(Err(error)))
         }
     };
@@ -371,6 +380,24 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     sums.close();
     let _ = std::fs::remove_file(&ready_file);
     result.context("the event loop ended without a result")?
+}
+
+/// Stops the node for good, and returns the error with which it exits.
+async fn give_way(
+    stopped: Stopped,
+    data_dir: &Path,
+    stop: &watch::Sender<bool>,
+    handle: &Handle,
+    ended: impl Future,
+) -> anyhow::Error {
+    // The network stops first, so that this node acknowledges nothing more.
+    let _ = stop.send(true);
+    let _watched = watchdog::watch();
+    let error = marker::write(data_dir, stopped);
+
+    handle.stop().await;
+    ended.await;
+    error
 }
 
 /// Opens the store and history, and performs the replica's startup outputs.

@@ -73,6 +73,7 @@ mod memory;
 pub mod notices;
 mod panics;
 mod recorder;
+mod replacement;
 mod safeguards;
 mod watchdog;
 

@@ -84,7 +84,8 @@ pub use problem::{OVERLOADED, Problem, TLS_ONLY};
 pub use profile::{Efficiency, LoadProfile, MeasuredInterval};
 pub use reading::{MeterReading, MeterRegisters, RegisterSegment};
 pub use recovery::{
-    Edition, RECOVERY_PENDING, RESTORED_HEADER, RecoveryStatus, RestorePoint, Skipped,
+    Edition, RECOVERY_PENDING, RESTORED_HEADER, RecoveryStatus, RestorePoint, SignedRestores,
+    Skipped,
 };
 pub use reference::{Referenced, References, reference_hash};
 pub use registry::{

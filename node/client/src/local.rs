@@ -8,6 +8,8 @@ use crate::{durable, system};
 
 /// The directory of a backup that holds a node's own records.
 pub const BACKUP_FOLDER: &str = "local";
+/// The file that keeps a node from starting once it has learned that a restore has replaced it.
+pub const REPLACED_FILE: &str = "stopped-replaced";
 /// Invitations and efficiency measures are not in the ledger.
 const RECORDS: [&str; 2] = ["invitations.json", "efficiency"];
 /// Large directories that only the node writes. They are skipped when ownership is restored, unless

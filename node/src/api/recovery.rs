@@ -1,9 +1,17 @@
 //! What the API reports, and withholds, after a restore.
 
+use std::io;
+
+use super::Api;
 use super::failure::Failure;
+use crate::event_loop::View;
+use axum::Json;
+use axum::extract::State;
 use axum::http::StatusCode;
-use wattle_client::api::{RECOVERY_PENDING, RecoveryStatus, RestorePoint, Skipped};
+use wattle_client::api::{RECOVERY_PENDING, RecoveryStatus, RestorePoint, SignedRestores, Skipped};
+use wattle_formats::entry::Entry;
 use wattle_formats::keys::PublicKey;
+use wattle_formats::recovery::Request;
 use wattle_formats::registration::Role;
 use wattle_state::registry::Registry;
 
@@ -21,6 +29,26 @@ pub(super) fn status(registry: &Registry) -> RecoveryStatus {
         pending: recovery.pending().next().is_some(),
         restores: restores.collect(),
     }
+}
+
+/// `GET /v1/restores`.
+pub(super) async fn restores(State(api): State<Api>) -> Result<Json<SignedRestores>, Failure> {
+    let plans = api.ask(plans).await?;
+    let plans = plans.map_err(|error| Failure::internal("read the history", &error))?;
+    Ok(Json(SignedRestores::new(api.node, &plans)))
+}
+
+/// The state keeps only the signers of a restore, so its signatures come from the history.
+fn plans(view: &View) -> io::Result<Vec<Request>> {
+    let mut plans = Vec::new();
+    for (record, _) in view.ledger().state().registry.recovery().restores() {
+        if let Some(leaf) = view.history.leaf(record.entry)?
+            && let Ok(Entry::Recovery(plan)) = Entry::decode(&leaf)
+        {
+            plans.push(Request::clone(&plan));
+        }
+    }
+    Ok(plans)
 }
 
 pub(super) fn skipped(registry: &Registry, key: PublicKey) -> Vec<Skipped> {

@@ -31,8 +31,20 @@ pub(super) async fn network_key(
     signer(&request, &api).map_err(|_| Failure::forbidden("a session may not read this key"))?;
     tls_of(&api)?;
 
+    // The park may have revoked the key since this node last heard from it.
+    if api.handle.stale_since().is_some() {
+        let detail = "this node is out of sync with the park; try another node";
+        return Err(Failure::new(
+            StatusCode::SERVICE_UNAVAILABLE,
+            "no_leader",
+            detail,
+        ));
+    }
+
     let missing = || Failure::not_found("this node has no network key");
-    api.network_key.map(Vec::from).ok_or_else(missing)
+    let network_key = api.network_key.ok_or_else(missing)?;
+    tracing::warn!(%key, "network key sent to a registrar");
+    Ok(network_key.into())
 }
 
 /// `POST /v1/tls-certificate?sha256=HASH`, signed by a registrar.

@@ -1,6 +1,6 @@
 //! Exit codes, which tell a service manager whether a restart can help.
 
-use crate::clones::marker::StoppedClone;
+use crate::clones::marker::Stopped;
 use crate::config::ConfigError;
 use crate::event_loop::LoopError;
 use crate::history::HistoryError;
@@ -29,7 +29,7 @@ pub(super) fn code(error: &anyhow::Error) -> u8 {
         EXIT_NEEDS_REPAIR
     } else if error.is::<crate::scrub::NotRepaired>() {
         FAILED
-    } else if error.is::<Removed>() || error.is::<StoppedClone>() {
+    } else if error.is::<Removed>() || error.is::<Stopped>() {
         MUST_NOT_RUN
     } else if let Some(error) = error.downcast_ref() {
         of_start(error)

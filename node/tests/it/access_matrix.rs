@@ -33,7 +33,7 @@ enum Class {
     Round,
 }
 
-const PUBLIC: &str = "/v1/backup /v1/addresses /v1/faults /v1/trust/certificate \
+const PUBLIC: &str = "/v1/backup /v1/addresses /v1/faults /v1/restores /v1/trust/certificate \
     / /verify /live /pages/{name} /open /close /livez /readyz /metrics \
     /openapi.json /checkpoint /checkpoint/{size} /checkpoint/witnessed /tile/{level}/{index} \
     /tile/{level}/{index}.p/{width} /v1/events /v1/events/{hash} /v1/events/{hash}/receipts \

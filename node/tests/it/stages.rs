@@ -63,6 +63,7 @@ const TABLE: &[(&str, StageReporting)] = &[
     ("/v1/backup", Not("stored outside the ledger")),
     ("/v1/addresses", Not("stored outside the ledger")),
     ("/v1/addresses/hint", Not("stored outside the ledger")),
+    ("/v1/restores", Not("each plan carries its own signatures")),
     ("/v1/faults", Not("stored outside the ledger")),
     ("/v1/faults/details", Not("stored outside the ledger")),
     ("/v1/trust/certificate", Not("stored outside the ledger")),

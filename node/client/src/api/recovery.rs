@@ -2,7 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 use wattle_formats::hash::Hash;
+use wattle_formats::hex;
 use wattle_formats::keys::PublicKey;
+use wattle_formats::recovery::Request;
+use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
 
 /// Nodes of a restored park send `PARK:SEQUENCE` in this header. Each restore raises the number.
@@ -46,6 +49,34 @@ pub struct RestorePoint {
     pub root: Hash,
     /// The park time of the last batch kept.
     pub time_ms: Timestamp,
+}
+
+/// `GET /v1/restores`.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SignedRestores {
+    /// The responding node.
+    pub node: NodeId,
+    /// The signed plan of each restore in its ledger, oldest first, in hexadecimal.
+    pub plans: Vec<String>,
+}
+
+impl SignedRestores {
+    /// A node's answer.
+    pub fn new(node: NodeId, plans: &[Request]) -> SignedRestores {
+        let plans = plans.iter().map(|plan| hex::encode(&plan.to_file()));
+        SignedRestores {
+            node,
+            plans: plans.collect(),
+        }
+    }
+
+    /// The plans that can be parsed. Their signatures are not checked.
+    pub fn parsed(&self) -> impl Iterator<Item = Request> {
+        let plans = self.plans.iter();
+        plans.filter_map(|text| Request::from_file(&hex::decode(text).ok()?))
+    }
 }
 
 /// Sequence numbers that a restore skipped. Events that carry them are not in the ledger.

@@ -9,7 +9,7 @@ use wattle_formats::hash::sha256;
 
 use super::transport::Response;
 use super::{Client, ClientError};
-use crate::api::{Addresses, BackupReport, Faults, NodeAddress};
+use crate::api::{Addresses, BackupReport, Faults, NodeAddress, SignedRestores};
 
 impl Client {
     /// The members' addresses.
@@ -20,6 +20,11 @@ impl Client {
     /// Tells the node where a member is now; needs the registrar's credentials.
     pub fn announce_address(&self, address: &NodeAddress) -> Result<(), ClientError> {
         self.post_json("/v1/addresses/hint", address)
+    }
+
+    /// The signed plans of the restores in the node's ledger.
+    pub fn restores(&self) -> Result<SignedRestores, ClientError> {
+        self.json("/v1/restores")
     }
 
     /// The codes of the park's faults.

@@ -1,12 +1,12 @@
 //! Paths for the addresses, faults and backups of the park's machines.
 
 use axum::routing::{get, post};
-use wattle_client::api::{Addresses, BackupStatus, Faults};
+use wattle_client::api::{Addresses, BackupStatus, Faults, SignedRestores};
 use wattle_formats::hash::Hash;
 
 use super::{Route, route};
 use crate::api::operation::{Content, Operation};
-use crate::api::{addresses, backup, faults, private, trust};
+use crate::api::{addresses, backup, faults, private, recovery, trust};
 
 pub(super) fn routes() -> impl Iterator<Item = Route> {
     members().into_iter().chain(backups())
@@ -28,6 +28,15 @@ fn members() -> Vec<Route> {
                 .body(Content::Bytes, "A `NodeAddress` in JSON.")
                 .signed("The key is not a registrar's.")
                 .done("The address was recorded."),
+        ),
+        route(
+            "/v1/restores",
+            get(recovery::restores),
+            Operation::get(
+                "Get the signed plans of the park's restores",
+                "A sole voter stops if one of them has replaced it.",
+            )
+            .json::<SignedRestores>(),
         ),
         route(
             "/v1/faults",
@@ -67,6 +76,7 @@ fn members() -> Vec<Route> {
             )
             .signed("The key is not a registrar's.")
             .answers(200, Content::Bytes, "The key's 32 bytes.")
+            .refuses(503, "The node is out of sync with the park.")
             .refuses(404, "The node does not use TLS."),
         ),
     ]
