@@ -4,7 +4,7 @@
 mod causes;
 pub mod detect;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 pub use causes::reduce;
 
@@ -230,7 +230,8 @@ fn remedy(fault: &Fault) -> String {
         // Without a majority, the ledger cannot record a removal.
         FaultCode::NodeUnreachable if fault.consequences.contains(&FaultCode::NoLeader) => tr!(
             "check its power and network cable, and run there `wattle setup` if that made the \
-             node, or else: systemctl status wattled; if most voters are permanently lost, follow \
+             node, or else: systemctl status wattled; if it is permanently lost, restore the park \
+             with `wattle setup --restore DIR`, or follow \
              docs/guides/operator/backup-and-recovery.md"
         ),
         FaultCode::NodeUnreachable => tr!(

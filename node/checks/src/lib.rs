@@ -3,6 +3,7 @@
 //! # Layout
 //! - `node`: problems in one node's status and registry, each with its remedy
 //! - `fault`: the description and remedy of each fault that the nodes list
+//! - `membership`: what the park's voters and learners need next
 //! - `time`: clock steps, and ledger time that is on hold or ahead
 //! - `order`: orders that the ledger would reject, or that look like typing errors
 //! - `advice`: how a limit compares with the grid's prices
@@ -25,6 +26,7 @@ pub mod draft;
 #[cfg(feature = "draft")]
 pub mod energy_balance;
 pub mod fault;
+pub mod membership;
 pub mod node;
 pub mod order;
 pub mod participant;

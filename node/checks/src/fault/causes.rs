@@ -2,9 +2,15 @@
 
 use wattle_client::api::{Fault, FaultCode, Status};
 
+use crate::membership::{has_majority, reaches_leader};
+
 /// Sorts the faults, and moves each that follows from another into that one's consequences.
 /// `status` is that of the node whose list this is.
 pub fn reduce(mut faults: Vec<Fault>, status: &Status) -> Vec<Fault> {
+    // A learner never stops naming its last leader.
+    if !reaches_leader(status) && !has_majority(status) {
+        faults.push(Fault::new(FaultCode::NoLeader, Some(status.node)));
+    }
     faults.sort();
     faults.dedup();
     let is_voter = |fault: &Fault| fault.node.is_some_and(|id| status.voters.contains(&id));

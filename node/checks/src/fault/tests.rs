@@ -11,7 +11,7 @@ const NOW_MS: u64 = 1_800_000_000_000;
 const DAY_MS: u64 = 86_400_000;
 
 /// Node 1 of a healthy park of three, with some fields replaced.
-fn status(changes: &Value) -> Status {
+pub(crate) fn status(changes: &Value) -> Status {
     let hash = "00".repeat(32);
     let mut status = json!({
         "park": hash, "name": "park", "origin": "wattle/park", "node": 1, "role": "leader",
@@ -126,6 +126,35 @@ fn lost_majority_is_reported_as_one_fault_per_unreachable_node() {
         let expected = ["no_leader", "sealing_stalled", "meters_silent"];
         assert_eq!(fault.consequences, expected.map(FaultCode::named));
         assert!(!describe(&fault).mend.contains("node remove"));
+    }
+}
+
+#[test]
+fn learner_without_its_voters_says_that_nothing_can_be_recorded() {
+    let learner = |voters: &[u64], lost: &[u64]| {
+        let unreached = Vec::from_iter(lost.iter().map(|node| json!({ "node": node })));
+        let changes = json!({ "node": 4, "voters": voters, "unreached": unreached });
+        let faults = list(&changes, &Vec::from_iter(lost.iter().copied().map(dead)));
+        describe(&faults[0])
+    };
+
+    let problem = learner(&[1], &[1]);
+    assert!(
+        problem.what.contains("nothing can be recorded"),
+        "{problem:?}"
+    );
+    assert!(
+        problem.mend.contains("wattle setup --restore"),
+        "{problem:?}"
+    );
+
+    // The others can elect a leader, or the leader may still reach them.
+    for lost in [&[1][..], &[2, 3]] {
+        assert!(
+            !learner(&[1, 2, 3], lost)
+                .what
+                .contains("nothing can be recorded")
+        );
     }
 }
 
