@@ -5,6 +5,7 @@ mod billing;
 mod checks;
 mod clocks;
 mod faults;
+mod membership;
 mod recovery;
 mod roots;
 mod tariffs;
@@ -46,6 +47,8 @@ struct Observations {
     faults: Vec<Fault>,
     /// The members' addresses, from the first node that answers.
     addresses: Vec<NodeAddress>,
+    /// What the voters and learners need next.
+    membership: Vec<Problem>,
     /// The active keys that a lost computer may have held.
     exposed_keys: usize,
     /// The registry, from the first node that answers.
@@ -251,6 +254,7 @@ fn observe(settings: &Settings) -> Result<Observations, Failure> {
         registry = named_registry(&faults, settings).or(registry);
     }
     Ok(Observations {
+        membership: membership::reminders(&nodes, registry.as_ref(), settings),
         faults,
         addresses,
         exposed_keys: exposed_keys::count_active(settings)?,

@@ -5,6 +5,7 @@ mod certificate;
 mod init;
 mod join;
 mod members;
+pub(super) mod next_step;
 mod request;
 pub(crate) mod setup;
 mod status;

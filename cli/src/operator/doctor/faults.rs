@@ -2,6 +2,7 @@
 
 use tr::tr;
 use wattle_checks::fault::{self, consequences, describe_cause};
+use wattle_checks::membership::reaches_leader;
 use wattle_checks::node::{self, Problem};
 use wattle_client::api::{Fault, FaultCode, Registry, Status};
 use wattle_client::clock::wall_ms;
@@ -10,7 +11,7 @@ use wattle_client::{Client, Credentials};
 use wattle_formats::nodes::NodeStanding;
 use wattle_market::interval::Timestamp;
 
-use super::checks::{ANSWERS, CLOCKS, PREPARED, newest};
+use super::checks::{ANSWERS, CLOCKS, PREPARED, newest, statuses};
 use super::{Check, Finding, Observations, ObservedNode};
 use crate::shared::client::park::{NODE_KEY, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
 use crate::shared::files::secret;
@@ -77,7 +78,7 @@ fn of_older_node(client: &Client, status: &Status, registry: Option<&Registry>) 
 /// working majority is trusted only about itself.
 pub(super) fn merge(mut lists: Vec<NodeFaults<'_>>) -> Vec<Fault> {
     lists.sort_by_key(|it| std::cmp::Reverse(it.status.tree_size));
-    let has_leader = lists.iter().any(|it| it.status.leader.is_some());
+    let has_leader = lists.iter().any(|list| reaches_leader(list.status));
     let lacks_backup = |it: &NodeFaults| {
         it.faults
             .iter()
@@ -86,7 +87,7 @@ pub(super) fn merge(mut lists: Vec<NodeFaults<'_>>) -> Vec<Fault> {
     let was_asked = |fault: &Fault| lists.iter().any(|it| Some(it.status.node) == fault.node);
     let mut all: Vec<Fault> = Vec::new();
     for list in &lists {
-        let is_cut_off = has_leader && list.status.leader.is_none();
+        let is_cut_off = has_leader && !reaches_leader(list.status);
         for fault in &list.faults {
             let is_believed = match fault.code {
                 _ if fault.node == Some(list.status.node) => true,
@@ -120,6 +121,7 @@ fn is_same(one: &Fault, other: &Fault) -> bool {
 pub(super) fn display(seen: &Observations, checks: &mut [Check]) {
     // Comparing all clocks with this computer's says more than the fault does.
     let has_clock_finding = !named(checks, CLOCKS).problems.is_empty();
+    let mut excused = Vec::new();
     for fault in &seen.faults {
         if fault.code == FaultCode::ClockSkew && has_clock_finding {
             continue;
@@ -155,13 +157,33 @@ pub(super) fn display(seen: &Observations, checks: &mut [Check]) {
             }
         }
         let check = named(checks, check_of(fault.code));
-        if is_warning(fault.code) {
+        if is_absent_learner(fault, seen) {
+            excused.push(Some(cause.what));
+            check.warnings.push(finding)
+        } else if is_warning(fault.code) {
             check.warnings.push(finding)
         } else {
             check.problems.push(finding)
         }
     }
+
+    let unanswered = &mut named(checks, ANSWERS).problems;
+    unanswered.retain(|finding| !excused.contains(&finding.cause));
     blame_the_route(seen, named(checks, ANSWERS));
+}
+
+/// The park records and seals without a learner, and the office's desktop is often off. One that
+/// answers this computer is not off, but cut off from the park.
+fn is_absent_learner(fault: &Fault, seen: &Observations) -> bool {
+    let Some(node) = fault
+        .node
+        .filter(|_| fault.code == FaultCode::NodeUnreachable)
+    else {
+        return false;
+    };
+    let mut records = seen.registry.iter().flat_map(|registry| &registry.nodes);
+    statuses(seen).all(|(_, status)| status.node != node && !status.voters.contains(&node))
+        && records.any(|record| record.id == node && record.wanted == Some(NodeStanding::Learner))
 }
 
 /// A node that answers this computer is running, whatever its peers say.

@@ -41,7 +41,7 @@ pub(super) fn warnings(seen: &Observations) -> Vec<Problem> {
     if statuses(seen).next().is_none() {
         return Vec::new();
     }
-    let mut warnings = Vec::new();
+    let mut warnings = seen.membership.clone();
     if seen.exposed_keys > 0 {
         warnings.push(Problem::new(
             tr!(

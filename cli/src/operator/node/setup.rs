@@ -19,7 +19,7 @@ mod summary;
 mod units;
 mod watch;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Child;
@@ -33,6 +33,7 @@ use wattle_formats::registration::{NodeId, ParticipantId};
 use wattle_words::shown;
 use wattle_words::terminal::line;
 
+use super::next_step;
 use crate::shared::changes::last_bill;
 use crate::shared::changes::review::derived;
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
@@ -137,6 +138,14 @@ pub(in crate::operator) fn desktop_node(settings: &Settings) -> Result<Option<No
     Ok(desktop.map(|saved| saved.node))
 }
 
+/// The learners that a restore in this data directory has left behind, with their addresses.
+pub(in crate::operator) fn stranded_nodes(
+    settings: &Settings,
+) -> Result<BTreeMap<NodeId, String>, Failure> {
+    let saved = Progress::read(settings.data_dir()?)?;
+    Ok(saved.map(|saved| saved.stranded).unwrap_or_default())
+}
+
 impl Setup<'_> {
     fn run(
         &mut self,
@@ -165,11 +174,12 @@ impl Setup<'_> {
         if needs_keys {
             unlock_file(self.given, &self.office.join(REGISTRAR_KEY))?;
         }
-        if args.service && !self.progress.is_service {
-            self.install_units()?;
+        let has_joined = is_restored || !is_new && self.has_unfinished_restore();
+        let (mut node, undone) = self.start_with_units(args.service, is_new, is_attended)?;
+        let is_attended = is_attended && undone.is_none();
+        if (args.service || is_backup_chosen) && units::serve(&self.office) {
+            self.warn_of_unmounted_backup();
         }
-        inform!("{}", tr!("Starting the park…"));
-        let mut node = self.start(is_new, is_attended)?;
         self.complete(&mut node)?;
         let restore = self.finish_restore()?;
         drop(lock);
@@ -186,6 +196,7 @@ impl Setup<'_> {
         let mut summary = messages::suppressed(|| self.summary(&node, client.as_ref()))?;
         summary.restore = restore;
         if let Some(client) = &client {
+            summary.invitation = messages::suppressed(|| self.invitation(client))?;
             summary.tenant_invitations = messages::suppressed(|| self.invite_tenants(client))?;
         }
         summary.backup = self.back_up();
@@ -201,12 +212,15 @@ impl Setup<'_> {
         if self.progress.restored_until_ms.take().is_some() {
             self.save()?;
         }
+        if has_joined {
+            office::report(next_step::print(&self.settings()));
+        }
         let Some(client) = client.filter(|_| is_attended) else {
             if summary.invitation.is_some() {
                 inform!("{}", office::confirmation_hint());
             }
             self.warn_of_hold();
-            return Ok(());
+            return undone.map_or(Ok(()), Err);
         };
 
         self.watch()?;
@@ -250,6 +264,40 @@ impl Setup<'_> {
             self.adopt_backup()?;
         }
         self.stamp().map(|()| is_new)
+    }
+
+    /// Starts the park, after installing its units if they are wanted. If those cannot start, it
+    /// runs in the background as it did without them, and the second result says why.
+    fn start_with_units(
+        &mut self,
+        wants_service: bool,
+        has_new_certificate: bool,
+        is_attended: bool,
+    ) -> Result<(Node, Option<Failure>), Failure> {
+        let mut earlier = None;
+        if wants_service && !self.progress.is_service {
+            earlier = self.install_units()?;
+        }
+
+        inform!("{}", tr!("Starting the park…"));
+        let failure = match self.start(has_new_certificate, is_attended) {
+            Ok(node) => return Ok((node, None)),
+            Err(failure) => failure,
+        };
+        let Some(earlier) = earlier else {
+            return Err(failure);
+        };
+
+        inform!(
+            "{}",
+            tr!("The service has failed, so its installation is undone.")
+        );
+        if let Err(undoing) = self.undo_units(&earlier) {
+            failure.report();
+            return Err(undoing);
+        }
+        let node = self.start(has_new_certificate, false)?;
+        Ok((node, Some(failure)))
     }
 
     /// Brings up the node at its address, together with its backup.
@@ -364,7 +412,7 @@ impl Setup<'_> {
     fn summary(&self, node: &Node, client: Option<&Client>) -> Result<Summary, Failure> {
         let billing = client.map(|it| it.billing(None)).transpose()?.flatten();
         let is_service = self.progress.is_service || units::serve(&self.office);
-        let is_ending = node.is_attached && !process::has_other_nodes(&self.node_settings());
+        let is_ending = node.is_attached && process::is_alone(&self.node_settings());
         let lifetime = match (is_service, is_ending) {
             (true, _) => Lifetime::Service,
             (_, true) => Lifetime::Command,
@@ -378,7 +426,7 @@ impl Setup<'_> {
             node_folder: self.node.clone(),
             lifetime,
             url: self.address.url(),
-            invitation: client.map(|_| self.invitation()).transpose()?.flatten(),
+            invitation: None,
             month: billing.and_then(|it| it.months.into_iter().next()),
             backup: None,
             restore: None,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use wattle_client::api::NodeAddress;
 use wattle_client::roster::Roster;
-use wattle_client::{Client, Credentials};
+use wattle_client::{Client, Credentials, Trust};
 
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
@@ -88,4 +88,14 @@ pub(crate) fn client_of(api: &str, settings: &Settings) -> Result<Client, Failur
     Ok(settings
         .client_of(&[format!("https://{api}")])?
         .with_timeout(PROBE_TIMEOUT))
+}
+
+/// A client that accepts any certificate. Use it only where a forged response exposes no secret.
+pub(crate) fn probe(api: &str, settings: &Settings) -> Option<Client> {
+    let client = settings.connect(&[format!("https://{api}")]).ok()?;
+    Some(
+        client
+            .with_trust(Trust::unverified())
+            .with_timeout(PROBE_TIMEOUT),
+    )
 }

@@ -12,6 +12,7 @@ use wattle_words::text::one_line;
 use super::status;
 use crate::shared::client::addresses;
 use crate::shared::client::park::Park;
+use crate::shared::client::trust::GENESIS_FILE;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
@@ -37,6 +38,9 @@ pub(crate) fn run(
         .transpose()?;
     let urls = &Vec::from_iter(typed.iter().map(|text| invitation::node_of(text)))[..];
     let new = settings.with_urls(urls);
+    // Only a pinned genesis shows that the saved addresses are those of the same park.
+    let directory = settings.data_dir()?;
+    let is_pinned = directory.join(GENESIS_FILE).exists();
     if let Some(link) = &link {
         link.check_park(&new)?;
     }
@@ -54,7 +58,15 @@ pub(crate) fn run(
             tr!("warning: --url and WATTLE_URL override the saved address; unset them to use it");
         inform!("{warning}");
     }
-    if let Some(roster) = Roster::default().updated(&park.client) {
+    // A node that has just started may not know the others' addresses yet.
+    let is_kept = is_pinned && park.client.url().starts_with("https:");
+    let saved = if is_kept {
+        Roster::read(directory)
+    } else {
+        Roster::default()
+    };
+    let roster = saved.updated(&park.client).unwrap_or(saved);
+    if roster != Roster::default() {
         addresses::save(&roster, settings)?;
     }
     let name = one_line(summary.display_name.as_deref().unwrap_or(summary.name));

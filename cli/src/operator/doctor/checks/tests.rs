@@ -45,6 +45,7 @@ fn healthy_park() -> Observations {
     Observations {
         faults: Vec::new(),
         addresses: Vec::new(),
+        membership: Vec::new(),
         exposed_keys: 0,
         nodes: (1..=3).map(node).collect(),
         registry: Some(registry),
@@ -99,6 +100,43 @@ fn unreachable_node_is_reported_once_and_fails_its_dependent_checks() {
         "the log is sealed",
     ];
     assert_eq!(Vec::from_iter(failed.map(|it| it.name)), expected);
+}
+
+#[test]
+fn absent_learner_is_a_reminder_and_no_problem() {
+    let mut seen = healthy_park();
+    let key = "00".repeat(32);
+    let learner = json!({
+        "id": 3, "building": 3, "transport": key, "log": key, "cosigner": key, "batch": key,
+        "receipt": key, "standing": "learner", "wanted": "learner",
+    });
+    seen.registry.as_mut().unwrap().nodes = vec![serde_json::from_value(learner).unwrap()];
+    seen.nodes[2].status = Err(refused());
+    seen.addresses = vec![NodeAddress::new(
+        NodeId(3),
+        Some("10.0.0.3:8080".into()),
+        None,
+    )];
+    for node in &mut seen.nodes[..2] {
+        let status = node.status.as_mut().unwrap();
+        lose(status, 3);
+        status.voters = vec![NodeId(1)];
+        status.sealing.needed = 1;
+    }
+
+    let checks = diagnose(seen);
+    assert!(
+        checks.iter().all(|check| check.problems.is_empty()),
+        "{checks:?}"
+    );
+    let warnings = |checks: Vec<Check>| {
+        let all = checks.into_iter().flat_map(|check| check.warnings);
+        Vec::from_iter(all.map(|finding| finding.problem.what))
+    };
+    let usual = warnings(diagnose(healthy_park()));
+    let mut added = warnings(checks);
+    added.retain(|warning| !usual.contains(warning));
+    assert_eq!(added, ["node 3 does not answer"]);
 }
 
 #[test]

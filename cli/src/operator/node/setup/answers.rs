@@ -1,5 +1,6 @@
 //! The questions of `wattle setup`, and the file that keeps their answers and its progress.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 
@@ -19,6 +20,7 @@ use super::args::{Answer, FirstMonth, SetupArgs};
 use super::sudo;
 use crate::operator::node::args::NodeInitArgs;
 use crate::operator::node::join::service::SERVICE_DIR;
+use crate::shared::changes::review::warn;
 use crate::shared::client::park::REGISTRAR_KEY;
 use crate::shared::client::trust::GENESIS_FILE;
 use crate::shared::files::folder;
@@ -29,6 +31,8 @@ use crate::shared::terminal::question;
 /// The node's directory below the office's, unless it is the service's.
 pub(super) const NODE_FOLDER: &str = "node";
 
+/// The usual port of a node's API.
+pub(super) const API_PORT: u16 = 8080;
 /// How many ports after the usual one are tried.
 const PORTS_TRIED: u16 = 100;
 
@@ -46,6 +50,12 @@ pub(super) struct Progress {
     pub(super) has_defaults: bool,
     /// The key of the office's browser, and the address at which that browser keeps it.
     pub(super) browser: Option<(PublicKey, String)>,
+    /// The ID of setup's last invitation for that browser, and the address for which it was made.
+    #[serde(default)]
+    pub(super) invitation: Option<(String, String)>,
+    /// The learners that restores have left behind, with the URLs at which they last answered.
+    #[serde(default)]
+    pub(super) stranded: BTreeMap<NodeId, String>,
     /// A restore continues the park on a node with a new ID.
     #[serde(default = "first_node")]
     pub(super) node: NodeId,
@@ -97,6 +107,8 @@ impl Progress {
             installed: None,
             has_defaults: false,
             browser: None,
+            invitation: None,
+            stranded: BTreeMap::new(),
             node: first_node(),
             backup: None,
             was_backup_offered: false,
@@ -329,7 +341,7 @@ impl Address {
         Ok(Address {
             host: host.transpose()?,
             is_stated: is_open && stated.is_some(),
-            api_port: api_port.unwrap_or_else(|| free_port(8080)),
+            api_port: api_port.unwrap_or_else(|| free_port(API_PORT)),
             p2p_port: p2p_port.unwrap_or_else(|| free_port(9080)),
         })
     }
@@ -392,24 +404,60 @@ impl Address {
 
 /// The earlier address stays while the computer has it, because a VPN takes the default route.
 fn find_host(earlier: Option<String>, settings: &Settings) -> Option<String> {
-    let is_own = |host: &str| host.parse().is_ok_and(is_own_address);
-    let kept = earlier.clone().filter(|it| is_own(it));
+    if let Some(kept) = earlier.clone().filter(|host| is_own(host)) {
+        return Some(kept);
+    }
 
-    let prompt = tr!("This computer's IP address in the park's network:");
-    let typed = |host: &str| {
-        let own = is_own(host).then(|| host.to_owned());
-        own.ok_or_else(|| tr!("This computer does not have that address."))
+    match routed_address() {
+        Some(IpAddr::V4(routed)) if routed.is_private() => Some(routed.to_string()),
+        Some(routed) => Some(question_host(routed, settings)),
+        None => earlier.or_else(|| {
+            let prompt = tr!("This computer's IP address in the park's network:");
+            question::until_valid(settings, &prompt, own_host)
+        }),
+    }
+}
+
+/// An address that is not private is probably that of a proxy's or a VPN's tunnel.
+fn question_host(routed: IpAddr, settings: &Settings) -> String {
+    let doubt = tr!(
+        "{} is not a private address, so it may belong to a VPN or a proxy that phones cannot reach",
+        routed
+    );
+    if !question::is_possible(settings) {
+        let next = tr!("to use another address, run: wattle setup --host-name ADDRESS");
+        warn(&tr!("{0}; {1}", doubt, next));
+        return routed.to_string();
+    }
+
+    warn(&doubt);
+    let prompt = tr!(
+        "This computer's IP address in the park's network (Enter for {}):",
+        routed
+    );
+    let parse = |typed: &str| {
+        if typed.is_empty() {
+            return Ok(routed.to_string());
+        }
+        own_host(typed)
     };
-    kept.or_else(routed_address)
-        .or(earlier)
-        .or_else(|| question::until_valid(settings, &prompt, typed))
+    question::until_valid(settings, &prompt, parse).unwrap_or_else(|| routed.to_string())
+}
+
+fn is_own(host: &str) -> bool {
+    host.parse().is_ok_and(is_own_address)
+}
+
+fn own_host(typed: &str) -> Result<String, String> {
+    let own = is_own(typed).then(|| typed.to_owned());
+    own.ok_or_else(|| tr!("This computer does not have that address."))
 }
 
 /// This computer's address on its default route.
-fn routed_address() -> Option<String> {
+fn routed_address() -> Option<IpAddr> {
     const DOCUMENTATION_ADDRESS: (Ipv4Addr, u16) = (Ipv4Addr::new(192, 0, 2, 1), 9);
 
-    Some(source_toward(DOCUMENTATION_ADDRESS.into())?.to_string())
+    source_toward(DOCUMENTATION_ADDRESS.into())
 }
 
 fn free_port(usual: u16) -> u16 {

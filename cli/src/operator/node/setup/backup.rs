@@ -211,8 +211,9 @@ impl Setup<'_> {
         let path = shown::path(&folder.path);
         let (what, next) = if !folder.is_present() {
             let next = tr!(
-                "if another computer has restored the park from it, run wattle setup --stop here. \
-                 Otherwise connect its disk, or choose a new directory: wattle setup --backup DIR"
+                "connect and mount its disk, which may need a login. If another computer has \
+                 restored the park from it, run wattle setup --stop here. To choose a new \
+                 directory: wattle setup --backup DIR"
             );
             (tr!("the backup in {} has vanished", path), next)
         } else if folder.is_ahead_of(&self.office) {

@@ -2,7 +2,7 @@
 //!
 //! It is detached from the terminal. If the park is to stop with the command, its input is a pipe
 //! from that command, so that it can save a last round however the command ends. It then stops the
-//! node too, unless other nodes have joined by then.
+//! node too, if that answers that no other node has joined.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -102,7 +102,7 @@ impl Setup<'_> {
                 return process::stop(&self.node_settings()).and(Err(failure));
             }
             if let Some(_lock) = closing {
-                if !process::has_other_nodes(&self.node_settings()) {
+                if !process::is_running(&self.node) || process::is_alone(&self.node_settings()) {
                     return self.shut_down();
                 }
                 is_awaited = false;

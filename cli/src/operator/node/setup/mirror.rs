@@ -9,6 +9,7 @@ use std::path::Path;
 use wattle_client::durable;
 use wattle_formats::hash::sha256;
 
+use crate::shared::exports::policy::RENEWED_PREFIX;
 use crate::shared::files::folder;
 use crate::shared::terminal::failure::Failure;
 
@@ -17,7 +18,7 @@ pub(super) const LOCKED_KEYS: &str = "locked-keys";
 /// Holds the keys that a backup's have replaced.
 pub(super) const REPLACED_KEYS: &str = "replaced-keys";
 
-/// Certificates are copied too.
+/// Certificates and renewed policies are copied too.
 const FILES: [&str; 7] = [
     "accounting.toml",
     "display-name",
@@ -137,7 +138,11 @@ fn has_plain_key(bytes: &[u8]) -> bool {
 }
 
 pub(super) fn is_saved(name: &str) -> bool {
-    is_key(name) || name.ends_with(".crt") || FILES.contains(&name) || DIRECTORIES.contains(&name)
+    is_key(name)
+        || name.ends_with(".crt")
+        || name.starts_with(RENEWED_PREFIX)
+        || FILES.contains(&name)
+        || DIRECTORIES.contains(&name)
 }
 
 /// A directory's entries, without those that are being written. A missing one has none.

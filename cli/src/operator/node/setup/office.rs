@@ -27,6 +27,8 @@ const POLL: Duration = Duration::from_secs(1);
 /// How long a month must stay unchanged before its review is offered, because the clerk may still
 /// be entering it.
 const REVIEW_PAUSE: Duration = Duration::from_secs(15);
+/// An invitation that expires sooner is not printed again.
+const INVITATION_LEFT_MIN_MS: u64 = 3_600_000;
 
 /// The part of `wattle invite --code --json` that is needed here.
 #[derive(Deserialize)]
@@ -69,8 +71,8 @@ impl Reviews {
 }
 
 impl Setup<'_> {
-    /// The link of a new invitation, unless the office's browser still has its access.
-    pub(super) fn invitation(&self) -> Result<Option<String>, Failure> {
+    /// The link of an invitation, unless the office's browser still has its access.
+    pub(super) fn invitation(&mut self, client: &Client) -> Result<Option<String>, Failure> {
         let url = self.address.url();
         if let Some((key, _)) = self.progress.browser.as_ref().filter(|it| it.1 == url) {
             let active: BrowserKeys = self.json("browser-key list", &[])?;
@@ -78,8 +80,32 @@ impl Setup<'_> {
                 return Ok(None);
             }
         }
+        if let Some(open) = self.open_invitation(client)? {
+            return Ok(Some(open.url));
+        }
+
         let invitation: Invitation = self.json("invite --office", &[])?;
-        Ok(Some(invitation.url))
+        self.progress.invitation = Some((invitation.id, url));
+        self.save().map(|()| Some(invitation.url))
+    }
+
+    /// Setup's last invitation, if no browser has taken it. A node keeps only a few open ones.
+    fn open_invitation(&self, client: &Client) -> Result<Option<Invitation>, Failure> {
+        let last = self.progress.invitation.as_ref();
+        let Some((id, _)) = last.filter(|(_, url)| *url == self.address.url()) else {
+            return Ok(None);
+        };
+
+        let needed_until = client
+            .status()?
+            .park_time_ms
+            .plus_millis(INVITATION_LEFT_MIN_MS);
+        let mut listed = client.invitations()?.invitations.into_iter();
+        Ok(listed.find(|invitation| {
+            invitation.id == *id
+                && invitation.request.is_none()
+                && invitation.expires_ms > needed_until
+        }))
     }
 
     /// Invites the tenants whose phones have lost their access. A browser keeps its key for one

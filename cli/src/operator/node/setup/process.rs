@@ -7,11 +7,12 @@ use std::time::{Duration, Instant};
 
 use tr::tr;
 use wattle_client::api::{Ready, Status};
+use wattle_client::local::REPLACED_FILE;
 use wattle_client::system;
 use wattle_formats::registration::NodeId;
 use wattle_words::shown;
 
-use super::units;
+use super::units::{self, StartedUnit};
 use crate::operator::node::join::service;
 use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
 use crate::shared::files::folder;
@@ -39,6 +40,8 @@ pub(super) struct Node {
     log: PathBuf,
     /// Its process, if this command started it.
     child: Option<Child>,
+    /// Its unit, if this command started that.
+    unit: Option<StartedUnit>,
     /// Whether it stops with this command.
     pub(super) is_attached: bool,
 }
@@ -56,6 +59,22 @@ pub(super) fn check_program() -> Result<(), Failure> {
     ))
 }
 
+/// Fails if the node in this directory has learned that a restore has replaced it.
+pub(super) fn check_not_replaced(directory: &Path) -> Result<(), Failure> {
+    if !directory.join(REPLACED_FILE).exists() {
+        return Ok(());
+    }
+    Err(Failure::new(
+        Exit::Failure,
+        tr!("the park was restored on another computer, so this one has stopped recording"),
+        tr!(
+            "use that computer, and enter there what you entered here since the restore. Only if \
+             that was a rehearsal, run: wattled reinstate --config {}",
+            shown::path(directory.join(CONFIG_FILE))
+        ),
+    ))
+}
+
 impl Node {
     /// Starts the node in the data directory of `settings`, unless it is running.
     pub(super) fn start(
@@ -67,6 +86,7 @@ impl Node {
         let mut node = Node {
             log: directory.join(LOG_FILE),
             child: None,
+            unit: None,
             is_attached: false,
             settings,
         };
@@ -74,11 +94,14 @@ impl Node {
         if status(&node.settings).is_some() {
             return Ok(node);
         }
+        check_not_replaced(&directory)?;
+
         if service::is_packaged(&directory) {
             node.settings.return_files_to_owner()?;
-            service::start(id, &node.settings)?;
+            let started = service::start(id, &node.settings);
+            check_not_replaced(&directory).and(started)?;
         } else if directory.parent().is_some_and(units::serve) {
-            units::start(units::NODE, &node.settings)?;
+            node.unit = Some(StartedUnit::start(&node.settings)?);
         } else if !is_running(&directory) {
             node.child = Some(spawn(&directory, &node.log, is_attached)?);
             node.is_attached = is_attached;
@@ -102,7 +125,8 @@ impl Node {
                 Some(it) if size.replace(it.tree_size) != Some(it.tree_size) => {
                     progressed = Instant::now();
                 }
-                _ => {}
+                Some(_) => {}
+                None => self.check_unit()?,
             }
             std::thread::sleep(POLL);
         }
@@ -110,14 +134,25 @@ impl Node {
         Err(Failure::new(Exit::Failure, what, "wattle doctor"))
     }
 
+    /// systemd restarts a failed unit for ever, so only this check ends the wait for it.
+    fn check_unit(&self) -> Result<(), Failure> {
+        let Some(unit) = &self.unit else {
+            return Ok(());
+        };
+        let checked = unit.check(&self.settings);
+        check_not_replaced(self.settings.data_dir()?).and(checked)
+    }
+
     /// Fails with the node's last words if it has exited.
     pub(super) fn check_running(&mut self) -> Result<(), Failure> {
+        check_not_replaced(self.settings.data_dir()?)?;
         let exit = self.child.as_mut().and_then(|it| it.try_wait().ok()?);
         if exit.is_none() {
             return Ok(());
         }
 
         self.child = None;
+        check_not_replaced(self.settings.data_dir()?)?;
         let log = folder::read_lossy(&self.log).unwrap_or_default();
         let cause = log.find("error: ").map_or("", |start| &log[start..]);
         let cause = Vec::from_iter(cause.split_whitespace().take(60)).join(" ");
@@ -135,7 +170,7 @@ impl Node {
 
 impl Drop for Node {
     fn drop(&mut self) {
-        let is_ending = self.is_attached && !has_other_nodes(&self.settings);
+        let is_ending = self.is_attached && is_alone(&self.settings);
         if is_ending
             && let Some(child) = &mut self.child
             && system::terminate(child.id()).is_ok()
@@ -172,11 +207,11 @@ pub(super) fn status(settings: &Settings) -> Option<Status> {
     service::status(settings).filter(|it| it.park == genesis.park())
 }
 
-/// Whether the park has grown. Its node then outlives setup's window, because the others need it
-/// to seal.
-pub(super) fn has_other_nodes(settings: &Settings) -> bool {
+/// Whether the node answers that it is the park's only one. Any other outlives setup's window,
+/// because the others may need it to seal.
+pub(super) fn is_alone(settings: &Settings) -> bool {
     let status = messages::suppressed(|| status(settings));
-    status.is_some_and(|status| status.voters.len() + status.learners.len() > 1)
+    status.is_some_and(|status| status.voters.len() + status.learners.len() == 1)
 }
 
 /// Stops the node, if it is running.

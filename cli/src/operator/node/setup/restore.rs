@@ -13,12 +13,15 @@ mod keys;
 mod members;
 mod rejoin;
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use tr::tr;
+use wattle_checks::membership::list;
 use wattle_client::local::BACKUP_FOLDER;
 use wattle_client::roster::{self, Roster};
 use wattle_formats::keys::PublicKey;
+use wattle_formats::registration::NodeId;
 use wattle_words::shown;
 
 use super::answers::{NODE_FOLDER, Progress};
@@ -39,7 +42,7 @@ use crate::shared::machines::node_config::CONFIG_FILE;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::{messages, question};
 use copies::{Copies, LedgerCopy};
-use members::{Known, Survey};
+use members::{Known, SilentUrl, Survey};
 
 /// Holds the new node until it is complete.
 const STAGING: &str = "restoring";
@@ -111,11 +114,8 @@ pub(super) fn run(
 
 impl Restore<'_> {
     fn run(&self, mut copies: Copies) -> Result<(), Failure> {
-        let survey = Survey::take(&self.known(), copies.newest(), &self.probe_settings())?;
-        copies.print();
-        for member in &survey.answering {
-            inform!("  {}", member.line());
-        }
+        let known = &mut self.known()?;
+        let survey = self.search(known, &copies)?;
         if let Some(leader) = survey.leader() {
             return self.rejoin(leader, &survey, copies.newest());
         }
@@ -123,29 +123,81 @@ impl Restore<'_> {
         let mut doubts = Vec::from_iter(self.add_newer_copy(&survey, &mut copies));
         let chosen = copies.choose_history(self.args.copy.as_deref(), self.settings)?;
         doubts.extend(copies.doubts(&chosen));
+        doubts.extend(survey.silent_urls.iter().map(SilentUrl::doubt));
+        let refuse = |failure: Failure| {
+            // The remedies need the office's keys.
+            self.fetch_files(&chosen, chosen.name == copies::LOCAL, &[])?;
+            Err(failure)
+        };
+        let uncertified = survey.silent_urls.iter().find_map(SilentUrl::remedy);
         if !survey.other_voters.is_empty() {
             doubts.iter().for_each(|doubt| warn(doubt));
-            self.fetch_files(&chosen, chosen.name == copies::LOCAL, &[])?;
-            return Err(other_voters(&survey, &chosen));
+            let failure = other_voters(&survey, &chosen);
+            return refuse(uncertified.into_iter().fold(failure, Failure::with_next));
         }
 
         let mut silent = survey.other_learners.clone();
-        silent.retain(|node| !survey.answers(*node));
+        silent.retain(|node| !survey.answers(*node) && !survey.is_uncertified(*node));
         if !silent.is_empty() {
-            let nodes = members::list(&silent);
+            let nodes = list(&silent);
             doubts.push(tr!("these nodes do not answer: {}", nodes));
         }
-        self.accept_doubts(&doubts)?;
-        self.restore(chosen)?;
+        match (self.accept_doubts(&doubts), uncertified) {
+            (Err(failure), Some(remedy)) => return refuse(failure.with_next(remedy)),
+            (accepted, _) => accepted?,
+        }
+        self.restore(chosen, survey.learner_urls(known))?;
 
         if !survey.other_learners.is_empty() {
             warn(&tr!(
                 "these nodes are no longer members, and must join again with wattle node \
                  register: {}",
-                members::list(&survey.other_learners)
+                list(&survey.other_learners)
             ));
         }
         Ok(())
+    }
+
+    /// Lists the copies and the members. A backup may be older than the park's other machines, so
+    /// the user is asked for their addresses until a leader is found.
+    fn search(&self, known: &mut Known, copies: &Copies) -> Result<Survey, Failure> {
+        let settings = self.probe_settings();
+        let mut survey = Survey::take(known, copies.newest(), &settings)?;
+        copies.print();
+
+        loop {
+            for member in &survey.answering {
+                inform!("  {}", member.line());
+            }
+            if survey.leader().is_some() {
+                return Ok(survey);
+            }
+            let Some(url) = self.ask_for_building(known, &survey) else {
+                return Ok(survey);
+            };
+
+            known.stated_urls.insert(url.clone());
+            survey = Survey::take(known, copies.newest(), &settings)?;
+            for silent in survey.silent_urls.iter().filter(|silent| silent.url == url) {
+                inform!("  {}", silent.doubt());
+            }
+        }
+    }
+
+    fn ask_for_building(&self, known: &Known, survey: &Survey) -> Option<String> {
+        let is_uninformed = known.stated_urls.is_empty() && survey.answering.is_empty();
+        if is_uninformed && !question::is_possible(self.settings) {
+            warn(&tr!(
+                "no other node answers. If a building has one, a restore without its address in \
+                 --url may start a second ledger"
+            ));
+        }
+
+        let prompt = tr!(
+            "If another building has a node that is not listed, type its address. Otherwise press \
+             Enter:"
+        );
+        question::until_valid(self.settings, &prompt, members::typed_url).flatten()
     }
 
     /// The park in the office's directory, if it is the one that is restored.
@@ -158,7 +210,7 @@ impl Restore<'_> {
         Progress::read(&self.folder.as_ref()?.files).ok()?
     }
 
-    fn known(&self) -> Known {
+    fn known(&self) -> Result<Known, Failure> {
         let mut known = Known::default();
         let saved = self.saved_progress();
         for progress in saved
@@ -167,6 +219,12 @@ impl Restore<'_> {
         {
             known.own_nodes.insert(progress.node);
             known.own_urls.insert(progress.address.url());
+            known.stranded.extend(progress.stranded.clone());
+        }
+        if !self.settings.uses_login() {
+            let given = self.settings.urls()?.iter();
+            let given = given.map(|url| url.trim_end_matches('/').to_owned());
+            known.stated_urls.extend(given);
         }
 
         if let Some(folder) = &self.folder {
@@ -177,7 +235,7 @@ impl Restore<'_> {
         if !self.has_other_park {
             known.rosters.push(Roster::read(self.office));
         }
-        known
+        Ok(known)
     }
 
     fn office_settings(&self) -> Settings {
@@ -256,7 +314,11 @@ impl Restore<'_> {
     }
 
     /// Signs the plan that names a new node, and has `wattled` build its data.
-    fn restore(&self, mut chosen: LedgerCopy) -> Result<(), Failure> {
+    fn restore(
+        &self,
+        mut chosen: LedgerCopy,
+        stranded: BTreeMap<NodeId, String>,
+    ) -> Result<(), Failure> {
         chosen.source.announce_end();
         self.confirm()?;
 
@@ -291,6 +353,7 @@ impl Restore<'_> {
 
         let nodes = ledger.members().records().map(|record| record.id);
         let mut progress = self.progress(chosen.genesis(), nodes)?;
+        progress.stranded.extend(stranded);
         progress.restored_until_ms = Some(ledger.state().clock().time);
         self.fetch_files(&chosen, chosen.name == copies::LOCAL, &keys)?;
         chosen.source.prepare(self.office)?;
@@ -312,7 +375,7 @@ fn other_voters(survey: &Survey, chosen: &LedgerCopy) -> Failure {
 
     let what = tr!(
         "the park has no leader, and setup starts no second ledger beside these voters: {}",
-        members::list(&survey.other_voters)
+        list(&survey.other_voters)
     );
     let next = tr!(
         "start those machines, and repeat this command. If half of the voters are lost, first \
@@ -327,7 +390,7 @@ fn other_voters(survey: &Survey, chosen: &LedgerCopy) -> Failure {
 
 impl Setup<'_> {
     /// Whether an interrupted `--restore` has built its node, so that only the start remains.
-    fn has_unfinished_restore(&self) -> bool {
+    pub(super) fn has_unfinished_restore(&self) -> bool {
         let progress = &self.progress;
         let is_built =
             self.office.join(NODE_FOLDER).exists() || self.node.join(CONFIG_FILE).exists();

@@ -2,27 +2,24 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::time::Duration;
 
 use tr::tr;
+use wattle_client::Credentials;
 use wattle_client::api::NodeAddress;
 use wattle_client::roster::{Roster, host};
 use wattle_client::trust::Trust;
-use wattle_client::{Client, Credentials};
 use wattle_formats::registration::NodeId;
 use wattle_words::text::printable;
 
 use super::issued::IssuedCertificate;
 use super::{Authority, NewCertificate, Request, certificate_file};
-use crate::shared::client::addresses;
+use crate::shared::client::addresses::{self, probe};
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 
 /// Copies of the latest certificates, because the originals may be moved to their nodes.
 const ISSUED_FOLDER: &str = "issued";
-/// The timeout for fetching a node's status or certificate.
-const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The nodes that get a certificate.
 pub(crate) struct Renewal<'a> {
@@ -225,16 +222,6 @@ fn members(settings: &Settings) -> Result<Roster, Failure> {
         }
     }
     Ok(roster)
-}
-
-/// A client that accepts any certificate. Use it only where a forged response exposes no secret.
-fn probe(api: &str, settings: &Settings) -> Option<Client> {
-    let client = settings.connect(&[format!("https://{api}")]).ok()?;
-    Some(
-        client
-            .with_trust(Trust::unverified())
-            .with_timeout(PROBE_TIMEOUT),
-    )
 }
 
 /// Issues a certificate, and keeps a copy for the next renewal.

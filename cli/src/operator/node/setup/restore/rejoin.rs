@@ -15,12 +15,11 @@ use wattle_formats::registration::NodeId;
 use wattle_words::shown;
 
 use super::copies::LedgerCopy;
-use super::members::{self, Member, Survey};
+use super::members::{Member, Survey};
 use super::{NETWORK_KEY, Restore, STAGING};
 use crate::operator::node::init::RECORD_FILE;
 use crate::operator::node::members::later_members;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::shared::exports::policy::policy_steps;
 use crate::shared::files::folder;
 use crate::shared::machines::node_file::NodeFile;
 use crate::shared::terminal::failure::{Exit, Failure};
@@ -63,7 +62,7 @@ impl Restore<'_> {
         let settings = self.office_settings().with_urls(&urls);
         let park = messages::suppressed(|| Park::open(&settings))?;
         let lost = self.remove_lost_nodes(&survey.own, registrar, &park)?;
-        let mut peers = BTreeMap::from_iter(self.roster(&park.client).peers());
+        let mut peers = BTreeMap::from_iter(self.update_roster(&park.client)?.peers());
         peers.retain(|node, _| !lost.contains(&NodeId(*node)));
         self.build_node(&progress, Vec::from_iter(peers), |record| {
             let members = later_members(&park)?;
@@ -73,18 +72,7 @@ impl Restore<'_> {
             Ok(Admission::Registered { event, members }.to_file())
         })?;
 
-        self.put_in_place(&progress, &park.genesis)?;
-        let was_voter = lost.iter().any(|node| leader.status.voters.contains(node));
-        if was_voter {
-            let text = tr!(
-                "Node {0} was a voter. To let this computer vote, run: wattle node promote {1}",
-                members::list(&lost),
-                progress.node
-            );
-            inform!("{text}");
-            inform!("{}", policy_steps(self.office));
-        }
-        Ok(())
+        self.put_in_place(&progress, &park.genesis)
     }
 
     /// Only the registrar's key can register a node.
@@ -148,9 +136,13 @@ impl Restore<'_> {
         Ok(lost)
     }
 
-    fn roster(&self, client: &Client) -> Roster {
+    /// Saves the leader's addresses, which the backup may lack and the next restore will need.
+    fn update_roster(&self, client: &Client) -> Result<Roster, Failure> {
         let saved = Roster::read(self.office);
-        saved.updated(client).unwrap_or(saved)
+        let roster = saved.updated(client).unwrap_or(saved);
+        let written = roster.write(self.office);
+        written.map_err(|error| Failure::file("write", self.office, &error))?;
+        Ok(roster)
     }
 }
 
