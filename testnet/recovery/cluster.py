@@ -1,5 +1,6 @@
 """A park of real nodes on loopback and a stepped clock, operated through the binaries."""
 
+import itertools
 import json
 import shutil
 import sys
@@ -10,6 +11,7 @@ from driver import PROGRAMS, Driver, until
 
 HERE = Path(__file__).resolve().parent
 START_MS = 1_782_871_200_000  # 2026-07-01 10:00 in Shanghai
+IDLE_POLLS = 30
 FROM = "--from 2026-07-01T10:00"
 
 
@@ -105,12 +107,16 @@ class Park(Driver):
     def seal(self, minutes: int = 1) -> Any:
         """Lets time pass until the first member has sealed everything, and returns the size."""
         self.advance(minutes)
+        polls = itertools.count(1)
 
         def sealed() -> Any:
             status = self.status(self.members[0])
             size = (status.get("sealed") or {}).get("size")
             is_settled = status.get("next_settlement", 0) >= self.now // 900_000 - 4
-            if size != status.get("tree_size") and status.get("log_time_ms") == self.now:
+            # With nothing due at this minute, the log stays behind the clock.
+            is_idle = is_settled and next(polls) % IDLE_POLLS == 0
+            is_current = is_idle or status.get("log_time_ms") == self.now
+            if size != status.get("tree_size") and is_current:
                 self.advance(1)
             return is_settled and size == status["tree_size"] and size
 

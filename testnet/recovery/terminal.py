@@ -56,6 +56,23 @@ class Terminal:
         time.sleep(0.2)
         os.write(self.keyboard, f"{line}\n".encode())
 
+    def converse(self, replies: dict[str, str]) -> str:
+        """Answers each question that a pattern finds, in any order, until the command succeeds."""
+
+        def has_ended() -> bool:
+            is_open = self.read()
+            text = self.text(self.seen)
+            question = next((it for it in replies if re.search(f"(?:{it})$", text)), None)
+            if question and is_open:
+                self.answer(question, replies[question])
+            return not is_open
+
+        try:
+            until("the last question", has_ended)
+        except TimeoutError as error:
+            raise TimeoutError(f"{error} in:\n{self.text()}") from None
+        return self.finish()
+
     def finish(self, code: int = 0) -> str:
         """Waits for the command's end, and returns its screen."""
 
