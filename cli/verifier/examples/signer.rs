@@ -1,5 +1,5 @@
 //! Ed25519 for browsers whose WebCrypto lacks it. `cli/verifier/make` builds this for wasm32 as
-//! `node/pages/assets/signer.wasm`, which `signer.js` calls.
+//! `node/app/pages/assets/signer.wasm`, which `signer.js` calls.
 //!
 //! The script calls `room`, writes a 32-byte seed and a message into the buffer, and reads the
 //! result. As in the verifier's bridge, only the exported names count as unsafe.

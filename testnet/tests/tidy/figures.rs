@@ -5,8 +5,8 @@ use super::{none, program, root, sources};
 const READERS: &[&str] = &[
     "ledger/analysis/",
     "node/src/api/",
-    "node/pages/",
-    "node/reports/",
+    "node/app/pages/",
+    "node/app/reports/",
     "cli/src/regulator/",
     "cli/verdict/",
     "cli/verifier/",

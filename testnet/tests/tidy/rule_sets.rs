@@ -28,7 +28,7 @@ fn deprecated_items_are_in_compat_modules_that_current_code_does_not_use() {
     let folders = [PRODUCT, &["testnet/"]].concat();
     for source in program(&sources, &folders).filter(|it| !is_in(it, "compat")) {
         // A deprecated field cannot leave its struct.
-        if source.path != "node/pages/src/saved.rs" {
+        if source.path != "node/app/pages/src/saved.rs" {
             deprecated.extend(source.find(|line| line.starts_with("#[deprecated")));
         }
         imports

@@ -431,14 +431,14 @@ mod tests {
 
     /// The profile that the manual shows.
     fn manual() -> &'static str {
-        let manual = include_str!("../../../docs/guides/integrator/add-a-device.md");
+        let manual = include_str!("../../../../docs/guides/integrator/add-a-device.md");
         let (_, after) = manual.split_once("```toml\n").unwrap();
         after.split_once("```").unwrap().0
     }
 
     #[test]
     fn documented_battery_profile_supports_control() {
-        let manual = include_str!("../../../docs/guides/integrator/add-a-device.md");
+        let manual = include_str!("../../../../docs/guides/integrator/add-a-device.md");
         let mut parts = manual.split("```toml\n").skip(2);
         let (battery, _) = parts.next().unwrap().split_once("```").unwrap();
         let head = "title = 'a'\nsource = 'b'\ntried = 'c'\n";

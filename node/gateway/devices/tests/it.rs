@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
-#[path = "../../tests/it/wording.rs"]
+#[path = "../../../tests/it/wording.rs"]
 mod wording;
 
 mod battery;

@@ -356,7 +356,7 @@ mod tests {
 
     #[test]
     fn reference_page_lists_every_review_warning_code() {
-        let page = include_str!("../../../docs/reference/doubts.md");
+        let page = include_str!("../../../../docs/reference/doubts.md");
         let rows = page
             .lines()
             .filter_map(|line| line.strip_prefix("| `")?.split('`').next());
