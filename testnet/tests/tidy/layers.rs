@@ -65,6 +65,21 @@ fn the_node_compiles_no_lp_solver() {
     none("only the agent optimizes", solvers("wattle-node"));
 }
 
+#[test]
+fn replica_client_and_ledger_do_not_depend_on_the_application() {
+    let application = root().join("node/app").display().to_string();
+    let used_by = |package: &str| -> Vec<String> {
+        let options = format!("--all-features --edges no-dev --package {package}");
+        let tree = cargo_tree(&root(), &options).into_iter();
+        tree.filter(|line| line.contains(&application)).collect()
+    };
+
+    assert!(!used_by("wattle-node").is_empty(), "update the directory");
+    for package in ["wattle-replica", "wattle-client", "wattle-ledger"] {
+        none("replay never depends on node/app", used_by(package));
+    }
+}
+
 /// Paths must name their part, because the crate root re-exports all three.
 #[test]
 fn demo_and_lab_share_only_the_harness() {
