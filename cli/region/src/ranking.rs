@@ -97,11 +97,11 @@ impl RankedPark {
     /// A park that hides every month comes first, because it could otherwise hide any excess.
     fn rank(&self) -> impl Ord + use<> {
         let own = self.overcharge.as_ref();
-        Reverse(own.map(|it| {
+        Reverse(own.map(|row| {
             (
-                it.cannot_tell == it.months,
-                it.excess.unwrap_or_default(),
-                it.cannot_tell,
+                row.cannot_tell == row.months,
+                row.excess.unwrap_or_default(),
+                row.cannot_tell,
             )
         }))
     }

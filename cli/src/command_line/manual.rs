@@ -146,8 +146,8 @@ fn every_example_parses_and_appears_in_the_help_of_its_command() {
 /// The string literals of the programs and their catalogs. The Chinese catalog also has the help.
 fn printed_texts() -> Vec<String> {
     let mut paths = files(&["cli", "node", "ledger", "testnet/src/demo"], "rs");
-    paths.retain(|it| {
-        !it.iter().rev().take(4).any(|part| {
+    paths.retain(|path| {
+        !path.iter().rev().take(4).any(|part| {
             ["tests", "tests.rs", "manual.rs", "reference.rs"]
                 .iter()
                 .any(|it| part == *it)
@@ -197,9 +197,12 @@ fn fault_of(sentence: &str, is_instruction: bool, root: &clap::Command) -> Optio
             .unwrap()
             .trim_end_matches(['.', ':']);
         if let Some(flag) = word.strip_prefix("--").and_then(|it| it.split('=').next()) {
-            let is_named = |it: &&clap::Arg| {
-                it.get_long() == Some(flag)
-                    || it.get_all_aliases().unwrap_or_default().contains(&flag)
+            let is_named = |argument: &&clap::Arg| {
+                argument.get_long() == Some(flag)
+                    || argument
+                        .get_all_aliases()
+                        .unwrap_or_default()
+                        .contains(&flag)
             };
             let known = command.get_arguments().find(is_named);
             given.extend(known.map(clap::Arg::get_id));

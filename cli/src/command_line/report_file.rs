@@ -124,7 +124,11 @@ impl ReportFile {
             .iter()
             .map(PathBuf::as_path)
             .chain(configured.into_iter().flatten());
-        let is_input = inputs.any(|it| it.canonicalize().is_ok_and(|it| existing.starts_with(it)));
+        let is_input = inputs.any(|input| {
+            input
+                .canonicalize()
+                .is_ok_and(|it| existing.starts_with(it))
+        });
         let is_key = || {
             ["key", "pem"].contains(&extension.as_str()) || start_of(path).contains("-----BEGIN ")
         };

@@ -158,12 +158,16 @@ fn history(who: &WhoArgs, park: &Park<'_>, output: &mut Output<'_>) -> Result<()
     let mut document = Document::new(tr!("Corrections, notes and disputes: {}", rows.len()));
     document.push(Block::Fields(rows));
     let threads = client.disputes(participant)?.disputes;
-    let answers = threads.iter().map(|it| {
-        let label = tr!("Dispute {0} of {1}", it.dispute.event, it.dispute.month);
-        if it.answers.is_empty() {
+    let answers = threads.iter().map(|thread| {
+        let label = tr!(
+            "Dispute {0} of {1}",
+            thread.dispute.event,
+            thread.dispute.month
+        );
+        if thread.answers.is_empty() {
             (label, tr!("Not answered"))
         } else {
-            (label, it.answers.join(" / "))
+            (label, thread.answers.join(" / "))
         }
     });
     if !threads.is_empty() {

@@ -241,10 +241,10 @@ impl Signer<'_> {
         let mut rejection = None;
         let (kind, title, review) = match pending {
             PendingApproval::Deposits(all) | PendingApproval::Credits(all) => {
-                let facts = all.iter().map(|it| {
+                let facts = all.iter().map(|entry| {
                     (
-                        whose(it.participant),
-                        format!("{} · {}", shown::amount(it.amount), it.reference),
+                        whose(entry.participant),
+                        format!("{} · {}", shown::amount(entry.amount), entry.reference),
                     )
                 });
                 let entries = all.iter().map(|it| it.entry).collect();
@@ -307,9 +307,9 @@ impl Signer<'_> {
                     .run(|records| review::review(plan, office, records))??;
                 let facts = [&[(whose(note.participant), text)], own.preview()].concat();
                 let review = by_command("billing note countersign", vec![*event], facts).map(
-                    |it: Review| Review {
+                    |review: Review| Review {
                         doubts: own.doubts().iter().map(|it| it.text.clone()).collect(),
-                        ..it
+                        ..review
                     },
                 );
                 reviewed = Some(own);

@@ -59,8 +59,8 @@ pub fn compare(
     let mut dropped = documents(earlier, kept)?;
     let mut later = documents(restored, kept)?;
     for one in &mut dropped {
-        let is_same = |it: &DroppedEntry| {
-            (it.kind, it.participant, it.amount, &it.text)
+        let is_same = |other: &DroppedEntry| {
+            (other.kind, other.participant, other.amount, &other.text)
                 == (one.kind, one.participant, one.amount, &one.text)
         };
         let again = later.iter().position(is_same);

@@ -142,8 +142,9 @@ impl Permission {
             | Action::SetLease { .. } => self == Self::Tenancies,
             // A lease is a price, and a browser cannot change prices retroactively.
             Action::Backdate { .. } => {
-                let is_covered =
-                    |it: Action| !matches!(it, Action::SetLease { .. }) && self.covers(&it);
+                let is_covered = |action: Action| {
+                    !matches!(action, Action::SetLease { .. }) && self.covers(&action)
+                };
                 self == Self::Tenancies && action.backdated().is_some_and(is_covered)
             }
             _ => false,
@@ -218,7 +219,9 @@ impl BrowserLimits {
 
     /// Whether all permissions are among `allowed`.
     pub fn permits_only(&self, allowed: &[Permission]) -> bool {
-        self.permissions.iter().all(|it| allowed.contains(it))
+        self.permissions
+            .iter()
+            .all(|permission| allowed.contains(permission))
     }
 
     /// Whether every permission and limit is at least as strict as in `outer`.
@@ -319,15 +322,18 @@ pub struct BrowserKey {
 impl BrowserKey {
     /// When the last grant expires.
     pub fn expires(&self) -> Timestamp {
-        let ends = self.authorities.iter().map(|it| it.terms.expires);
+        let ends = self
+            .authorities
+            .iter()
+            .map(|authority| authority.terms.expires);
         ends.max().unwrap_or(Timestamp(0))
     }
 
     /// Whether the key reads only what a reading round needs. Its grants allow only readings, and
     /// have no price range. The readers whom version 0.6 and earlier invited have such a range.
     pub fn is_limited_to_round(&self) -> bool {
-        self.authorities.iter().all(|it| {
-            let limits = &it.terms.limits;
+        self.authorities.iter().all(|authority| {
+            let limits = &authority.terms.limits;
             limits.permissions == [Permission::Readings] && limits.max_price == Price::ZERO
         })
     }
@@ -336,13 +342,13 @@ impl BrowserKey {
     pub fn current(&self, now: Timestamp) -> impl Iterator<Item = &Authority> {
         self.authorities
             .iter()
-            .filter(move |it| now < it.terms.expires)
+            .filter(move |authority| now < authority.terms.expires)
     }
 
     /// The current grant that has a permission.
     pub fn authority(&self, permission: Permission, now: Timestamp) -> Option<&Authority> {
         self.current(now)
-            .find(|it| it.terms.limits.permissions.contains(&permission))
+            .find(|authority| authority.terms.limits.permissions.contains(&permission))
     }
 
     /// The widest tenant key that this key may grant.

@@ -122,7 +122,7 @@ impl Editions {
                 if note
                     .lines
                     .iter()
-                    .any(|it| it.kind == LineKind::ValleyDeduction) =>
+                    .any(|line| line.kind == LineKind::ValleyDeduction) =>
             {
                 self.of_rules(RuleSet::Leases)
             }
@@ -151,9 +151,9 @@ impl Editions {
 }
 
 fn names_tenancies(terms: &BrowserTerms) -> bool {
-    let ceiling = terms.ceiling.iter().map(|it| &it.limits);
+    let ceiling = terms.ceiling.iter().map(|grant| &grant.limits);
     let mut all = ceiling.chain([&terms.limits]);
-    all.any(|it| it.permissions.contains(&Permission::Tenancies))
+    all.any(|limits| limits.permissions.contains(&Permission::Tenancies))
 }
 
 fn names_clerk(item: &Registration) -> bool {

@@ -272,7 +272,10 @@ impl Evidence {
     ) -> Result<Evidence, EvidenceError> {
         let file = File {
             genesis: genesis.signed().to_vec(),
-            registrations: registrations.iter().map(|it| it.bytes().to_vec()).collect(),
+            registrations: registrations
+                .iter()
+                .map(|event| event.bytes().to_vec())
+                .collect(),
             statement: statement.bytes(),
         };
         let bytes = [EVIDENCE_MAGIC, &codec::encode(&file)].concat();

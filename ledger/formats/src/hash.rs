@@ -194,7 +194,7 @@ mod tests {
     #[cfg(target_arch = "x86_64")]
     #[test]
     fn both_implementations_give_the_same_digest_on_any_processor() {
-        let bytes = Vec::from_iter((0..LONG).map(|it| it as u8));
+        let bytes = Vec::from_iter((0..LONG).map(|index| index as u8));
         for length in 0..=LONG {
             let parts: [&[u8]; 2] = bytes[..length].split_at(length / 3).into();
             assert_eq!(

@@ -178,7 +178,7 @@ mod tests {
             bytes: Vec<u8>,
         ) {
             prop_assert_eq!(decode(&encode(&bytes)).unwrap(), bytes);
-            occurs("valid digits", decode(&text).is_ok_and(|it| !it.is_empty()));
+            occurs("valid digits", decode(&text).is_ok_and(|bytes| !bytes.is_empty()));
             if let Ok(bytes) = decode(&text) {
                 prop_assert_eq!(encode(&bytes), text);
             }

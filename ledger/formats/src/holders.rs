@@ -94,7 +94,10 @@ impl Holders {
         Holders {
             park: Some(genesis.park()),
             keys: keys.into(),
-            participants: landlord.into_iter().map(|it| (it.id, it.name)).collect(),
+            participants: landlord
+                .into_iter()
+                .map(|participant| (participant.id, participant.name))
+                .collect(),
             ..Holders::default()
         }
     }

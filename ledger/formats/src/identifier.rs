@@ -52,10 +52,10 @@ pub struct Identifiers {
 impl Identifiers {
     /// Whether the periods are well-formed.
     pub fn is_valid(&self) -> bool {
-        let is_period = |it: &IdentifierPeriod| {
-            is_name(&it.identifier)
-                && is_text(&it.identifier)
-                && it.until.is_none_or(|until| it.from < until)
+        let is_period = |period: &IdentifierPeriod| {
+            is_name(&period.identifier)
+                && is_text(&period.identifier)
+                && period.until.is_none_or(|until| period.from < until)
         };
         self.periods.len() <= IDENTIFIER_PERIODS_MAX
             && self.periods.iter().all(is_period)

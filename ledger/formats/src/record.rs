@@ -202,7 +202,7 @@ impl Record {
 
     /// The actions that record some overrides. A tenant sees only their own.
     pub fn of_overrides(mut overrides: Vec<Override>) -> Vec<Action> {
-        overrides.sort_by_key(|it| it.participant);
+        overrides.sort_by_key(|given| given.participant);
         let by_audience = overrides.chunk_by(|a, b| a.participant == b.participant);
         let parts = by_audience.flat_map(|own| own.chunks(OVERRIDES_PER_RECORD));
         let record = |part: &[Override]| {

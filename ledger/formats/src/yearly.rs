@@ -46,7 +46,7 @@ impl Purchases {
             Some(_) => &mut self.tenants,
             None => &mut self.park,
         };
-        if let Some(kind) = Purchases::KINDS.iter().position(|it| *it == input) {
+        if let Some(kind) = Purchases::KINDS.iter().position(|known| *known == input) {
             sums[kind] += i128::from(quantity);
         }
     }

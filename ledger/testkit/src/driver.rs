@@ -180,10 +180,11 @@ impl Driver {
         let applied = self.ledger.apply(1, entry);
         let time = self.now;
         self.leaves.extend(applied.leaves.iter().cloned());
-        self.seals.extend(applied.sealed.iter().map(|it| Seal {
-            size: it.size(),
-            time,
-        }));
+        self.seals
+            .extend(applied.sealed.iter().map(|checkpoint| Seal {
+                size: checkpoint.size(),
+                time,
+            }));
         if let Some(ledgers) = self
             .sealed_ledgers
             .as_mut()

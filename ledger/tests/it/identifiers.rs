@@ -33,11 +33,11 @@ fn amend(asset: &str, from: u64) -> Action {
 fn check(park: &mut Park, action: Action, expected: Periods) {
     park.accept(REGISTRAR, action);
     let all = park.ledger.state().identifiers();
-    let found = all.iter().map(|it| {
+    let found = all.iter().map(|period| {
         (
-            &*it.identifier,
-            it.from.0 - START.0,
-            it.until.map(|until| until.0 - START.0),
+            &*period.identifier,
+            period.from.0 - START.0,
+            period.until.map(|until| until.0 - START.0),
         )
     });
     assert_eq!(Vec::from_iter(found), expected);

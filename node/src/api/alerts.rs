@@ -140,21 +140,21 @@ fn offline(state: &State, notices: &[MeterNotice]) -> Vec<Alert> {
     let mut silent: Vec<_> = state.silent(time).collect();
     silent.sort_by_key(|it| (it.since, it.meter));
     let with_keys = meters_with_keys(state);
-    let alerts = silent.into_iter().filter_map(|it| {
-        let meter = registry.meters().get(&it.meter);
+    let alerts = silent.into_iter().filter_map(|quiet| {
+        let meter = registry.meters().get(&quiet.meter);
         // Without a key of its own, a meter has no gateway, and its files arrive once a month.
-        let is_by_file = !with_keys.contains(&it.meter);
-        if is_by_file && now < it.since.plus(FILE_GRACE) {
+        let is_by_file = !with_keys.contains(&quiet.meter);
+        if is_by_file && now < quiet.since.plus(FILE_GRACE) {
             return None;
         }
-        let is_hand_read = is_by_file || state.billing.is_periodic(it.meter, now);
-        let notice = notices.iter().find(|notice| notice.meter == it.meter);
+        let is_hand_read = is_by_file || state.billing.is_periodic(quiet.meter, now);
+        let notice = notices.iter().find(|notice| notice.meter == quiet.meter);
         let is_held = notice.is_some_and(|notice| notice.text.contains(HELD_NOTICE));
         if !is_held && notice.is_some_and(MeterNotice::is_off_grid) {
             return None;
         }
         // An inverter may switch off at night, so only its silence in daylight counts.
-        let silence = (it.since.0..now.0).map(DeliveryInterval);
+        let silence = (quiet.since.0..now.0).map(DeliveryInterval);
         let mut daylight = silence.filter(|at| is_daylight(*at, registry.utc_offset_minutes()));
         let is_solar = meter.is_some_and(|it| it.kind == MeterKind::Generation);
         if is_solar
@@ -165,13 +165,13 @@ fn offline(state: &State, notices: &[MeterNotice]) -> Vec<Alert> {
             return None;
         }
         let meter = OfflineMeter {
-            meter: it.meter,
-            serial: serial(state, it.meter, now),
-            since: it.since,
+            meter: quiet.meter,
+            serial: serial(state, quiet.meter, now),
+            since: quiet.since,
             is_hand_read,
             is_held,
         };
-        recipient(state, owner(state, it.meter, now)).offline(meter, now)
+        recipient(state, owner(state, quiet.meter, now)).offline(meter, now)
     });
     alerts.collect()
 }
@@ -245,7 +245,8 @@ async fn collect(api: &Api, only: Option<ParticipantId>) -> Result<Vec<Alert>, F
         let own = documents(api, Some(id), &registry).await?;
         alerts.extend_from_slice(&own.recent);
         // A payment that arrived during the scan is not in the credit yet.
-        let is_counted = |it: &&Customer| it.entries.iter().all(|it| it.leaf < accounts.entries);
+        let is_counted =
+            |account: &&Customer| account.entries.iter().all(|it| it.leaf < accounts.entries);
         if let Some(customer) = own.customer.as_ref().filter(is_counted)
             && accounts.is_known
         {

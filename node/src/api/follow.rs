@@ -165,17 +165,20 @@ fn holders(ledger: &Ledger, registry: &Registry) -> Holders {
         .map(|it| Action::RegisterPoint(it.point.clone()));
     let meters = registry.meters.iter().cloned().map(Action::RegisterMeter);
     let installed = registry.billing.iter().flat_map(|it| &it.meters);
-    let handovers = installed.flat_map(|it| {
-        it.points.iter().map(|&(from, point)| Action::AssignMeter {
-            meter: it.meter,
-            point,
-            from,
-        })
+    let handovers = installed.flat_map(|meter| {
+        meter
+            .points
+            .iter()
+            .map(|&(from, point)| Action::AssignMeter {
+                meter: meter.meter,
+                point,
+                from,
+            })
     });
-    let ends = registry.points.iter().filter_map(|it| {
+    let ends = registry.points.iter().filter_map(|record| {
         Some(Action::EndPoint {
-            point: it.point.id,
-            from: it.until?,
+            point: record.point.id,
+            from: record.until?,
         })
     });
     for action in tenants

@@ -310,9 +310,9 @@ async fn month_of(
         let month = match cached {
             Some(month) => month,
             None => {
-                let progress = open.remove(&first).filter(|it| {
-                    (it.revised, it.drafted) == (known.revised, known.drafted)
-                        && it.next <= known.end_of(IntervalRange::new(first, last))
+                let progress = open.remove(&first).filter(|saved| {
+                    (saved.revised, saved.drafted) == (known.revised, known.drafted)
+                        && saved.next <= known.end_of(IntervalRange::new(first, last))
                 });
                 let (month, progress) =
                     trace_month(api, known, first, last, &before, progress).await?;

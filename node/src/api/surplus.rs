@@ -125,13 +125,13 @@ fn plants(view: &View, period: IntervalRange) -> Map<PointId, ParticipantId> {
     let selling = meters.filter(|it| {
         it.from <= period.last && matches!(it.kind, MeterKind::Generation | MeterKind::Export)
     });
-    let points = selling.filter_map(|it| {
+    let points = selling.filter_map(|meter| {
         registry
             .points()
-            .get(&registry.tenancy().point_of(it, period.last))
+            .get(&registry.tenancy().point_of(meter, period.last))
     });
-    let pooled = points.filter(|it| {
-        let known = point_of(state, it);
+    let pooled = points.filter(|point| {
+        let known = point_of(state, point);
         known.enrolled || known.scheduled.is_some()
     });
     pooled.map(|it| (it.id, it.participant)).collect()

@@ -36,9 +36,9 @@ impl Record {
         let faults = alerts
             .iter()
             .filter(|it| it.kind() == wattle_reports::alerts::Kind::BackupOverdue);
-        let counted = faults.map(|it| {
+        let counted = faults.map(|fault| {
             (
-                format!("{}#{}", it.subject(), time.0),
+                format!("{}#{}", fault.subject(), time.0),
                 (time, String::new()),
             )
         });

@@ -157,12 +157,12 @@ fn built_in() -> Catalog {
     let parsed = polib::po_file::parse_from_reader(file.as_bytes()).expect("a test parses both");
     let messages = parsed.messages().filter(|message| message.is_translated());
     messages
-        .filter_map(|it| {
-            let key = match it.msgctxt() {
-                Some(context) => key_in_context(context, it.msgid()),
-                None => it.msgid().to_owned(),
+        .filter_map(|message| {
+            let key = match message.msgctxt() {
+                Some(context) => key_in_context(context, message.msgid()),
+                None => message.msgid().to_owned(),
             };
-            Some((key, it.msgstr().ok()?.to_owned()))
+            Some((key, message.msgstr().ok()?.to_owned()))
         })
         .collect()
 }

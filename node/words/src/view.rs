@@ -41,7 +41,7 @@ pub fn codes(view: View, withheld: Option<Withheld>) -> [String; 2] {
     } else {
         "as_billed"
     };
-    let withheld = withheld.map_or("", |it| match it {
+    let withheld = withheld.map_or("", |figure| match figure {
         Withheld::GreenEnergy => "green_energy",
         _ => "consumption",
     });

@@ -41,9 +41,10 @@ fn deprecated_items_are_in_compat_modules_that_current_code_does_not_use() {
 #[test]
 fn only_the_replica_and_the_test_kit_sign_batches() {
     let sources = sources(&root());
-    let others = program(&sources, &["ledger/", "cli/", "testnet/"]).filter(|it| {
+    let others = program(&sources, &["ledger/", "cli/", "testnet/"]).filter(|source| {
         // A recording forges batches for other parks and terms.
-        !it.path.starts_with("ledger/testkit/") && it.path != "testnet/src/harness/record.rs"
+        !source.path.starts_with("ledger/testkit/")
+            && source.path != "testnet/src/harness/record.rs"
     });
     let signs = |line: &str| line.contains(" Batch::sign(") || line.starts_with("Batch::sign(");
     none(

@@ -173,10 +173,10 @@ fn order(Party { park, asset }: &Party) -> (usize, u32, u64, u64, &str) {
 
 /// The parties to each stretch of one identifier's axis that several parks claim.
 fn conflicts(group: &[&Candidate]) -> Vec<Vec<Party>> {
-    let edges = |it: &&Candidate| {
+    let edges = |claim: &&Candidate| {
         [
-            (it.span.start, true, it.party.park),
-            (it.span.end, false, it.party.park),
+            (claim.span.start, true, claim.party.park),
+            (claim.span.end, false, claim.party.park),
         ]
     };
     let mut edges: Vec<_> = group.iter().flat_map(edges).collect();

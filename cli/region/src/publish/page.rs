@@ -278,12 +278,12 @@ fn data(region: &Region<'_>) -> Markup {
             it.claims,
         )
     });
-    let findings = region.survey.findings.iter().map(|it| {
+    let findings = region.survey.findings.iter().map(|finding| {
         (
-            it.kind.label(),
-            it.kind.is_lead(),
-            &it.parks,
-            days(&it.parties, region.offset),
+            finding.kind.label(),
+            finding.kind.is_lead(),
+            &finding.parks,
+            days(&finding.parties, region.offset),
         )
     });
     let vocabulary = json!({
@@ -343,11 +343,11 @@ fn total_row(total: Total) -> impl Serialize {
         .and_then(|sums| sums.green)
         .as_ref()
         .map(|it| electricity_terms(it).ratios());
-    let complete = total.zero_carbon.map(|it| {
+    let complete = total.zero_carbon.map(|progress| {
         (
-            it.terms.ratios(),
-            it.parks,
-            estimated_bp(it.estimated_lines, it.lines),
+            progress.terms.ratios(),
+            progress.parks,
+            estimated_bp(progress.estimated_lines, progress.lines),
         )
     });
     (

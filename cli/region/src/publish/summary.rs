@@ -61,12 +61,12 @@ pub(super) fn json(region: &Region<'_>) -> Vec<u8> {
             .iter()
             .filter(|it| it.kind.is_lead() == is_lead);
         listed
-            .map(|it| {
-                let [first_day, last_day] = days(&it.parties, region.offset);
+            .map(|overlap| {
+                let [first_day, last_day] = days(&overlap.parties, region.offset);
                 Finding {
-                    finding: it.number,
-                    kind: it.kind.code(),
-                    parks: region.survey.ids(it),
+                    finding: overlap.number,
+                    kind: overlap.kind.code(),
+                    parks: region.survey.ids(overlap),
                     first_day,
                     last_day,
                 }

@@ -77,10 +77,10 @@ pub(super) fn statuses() -> Vec<StatusText> {
         tone: "unknown",
         meaning: tr!("The park was not checked in the 48 hours before publication."),
     });
-    all.sort_by_key(|it| {
+    all.sort_by_key(|finding| {
         ["bad", "warn", "unknown", "info", "good"]
             .iter()
-            .position(|tone| *tone == it.tone)
+            .position(|tone| *tone == finding.tone)
     });
     all
 }

@@ -124,13 +124,13 @@ impl Job<'_> {
         if self.has_current_server() {
             return None;
         }
-        let is_good = |it: &SourceProgress| {
-            self.is_current(it)
-                || matches!(it.state, SourceState::Consistent | SourceState::Lagging)
+        let is_good = |copy: &SourceProgress| {
+            self.is_current(copy)
+                || matches!(copy.state, SourceState::Consistent | SourceState::Lagging)
         };
-        let is_latest = |it: &&SourceProgress| {
+        let is_latest = |copy: &&SourceProgress| {
             !matches!(
-                it.kind,
+                copy.kind,
                 Kind::Delivery {
                     is_latest: false,
                     ..
@@ -150,12 +150,12 @@ impl Job<'_> {
         let problems =
             self.copies()
                 .filter(is_latest)
-                .filter_map(|it| match (it.state, &it.kind) {
+                .filter_map(|copy| match (copy.state, &copy.kind) {
                     (SourceState::Unsigned, _) => Some(Condition::Unsigned),
                     (SourceState::OtherLedger, _) => Some(Condition::OtherLedger),
-                    (SourceState::Unreachable, Kind::Delivery { .. }) if it.head.is_none() => {
+                    (SourceState::Unreachable, Kind::Delivery { .. }) if copy.head.is_none() => {
                         Some(Condition::Incomplete {
-                            file: it.name.clone(),
+                            file: copy.name.clone(),
                         })
                     }
                     (SourceState::Unreachable, _) => Some(Condition::NoSource),

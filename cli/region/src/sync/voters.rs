@@ -182,9 +182,9 @@ impl Job<'_> {
             .collect();
         // A restore explains only the differences after the entries that it kept.
         let is_explained = match new.first() {
-            Some((_, restore)) => verified.is_none_or(|it| {
+            Some((_, restore)) => verified.is_none_or(|checkpoint| {
                 self.tiles
-                    .agree(it, (restore.size, restore.root))
+                    .agree(checkpoint, (restore.size, restore.root))
                     .unwrap_or(false)
             }),
             None => {

@@ -218,10 +218,10 @@ impl Import<'_> {
             .rows
             .iter()
             .flat_map(|row| row.notes.iter().map(move |it| on_line(row, it)));
-        let missing = conversion.missing.iter().map(|it| {
+        let missing = conversion.missing.iter().map(|absent| {
             tr!(
                 "{} has no row, so its energy is estimated.",
-                directory::label(it.0, office.now, office)
+                directory::label(absent.0, office.now, office)
             )
         });
         for note in conversion
@@ -414,14 +414,14 @@ fn stop_at(mut problems: Vec<(String, String)>, exit: Exit) -> Result<(), Failur
 
 impl Report {
     fn of(conversion: &Conversion<'_>, args: &SheetArgs) -> Report {
-        let row = |it: &ConvertedRow<'_>| ReportedRow {
-            line: it.source.line,
-            name: it.source.name().to_owned(),
-            kind: it.kind.word(),
-            payer: it.payer().map(str::to_owned),
-            is_new: it.status == RowStatus::New,
-            meter: it.meter,
-            energy_wh: it.energy,
+        let row = |row: &ConvertedRow<'_>| ReportedRow {
+            line: row.source.line,
+            name: row.source.name().to_owned(),
+            kind: row.kind.word(),
+            payer: row.payer().map(str::to_owned),
+            is_new: row.status == RowStatus::New,
+            meter: row.meter,
+            energy_wh: row.energy,
         };
         Report {
             month: conversion.month(),

@@ -62,11 +62,11 @@ pub(super) fn enter_again(
             plan,
         )
     })?;
-    let correction = correction.filter(|it| {
+    let correction = correction.filter(|closed| {
         registry
             .billing
             .as_ref()
-            .is_some_and(|rules| rules.from <= it.from())
+            .is_some_and(|rules| rules.from <= closed.from())
     });
     if !args.replace.is_allowed(args.consent, park) {
         let has_averages = registry
@@ -84,9 +84,9 @@ pub(super) fn enter_again(
         return Ok(false);
     }
     let mut plan = planned?.plan;
-    let is_bill = |it: &Action| {
+    let is_bill = |action: &Action| {
         matches!(
-            it,
+            action,
             Action::RecordUtilityBill { .. } | Action::ReverseUtilityBill { .. }
         )
     };

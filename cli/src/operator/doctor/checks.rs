@@ -253,11 +253,11 @@ fn lagging_nodes(seen: &Observations) -> Vec<Problem> {
     let latest = statuses(seen).map(|(_, status)| status.log_time_ms.0).max();
     let late = statuses(seen).filter_map(|(_, status)| {
         let late_ms = latest?.saturating_sub(status.log_time_ms.0) / status.speed();
-        let is_explained = seen.faults.iter().any(|it| {
+        let is_explained = seen.faults.iter().any(|fault| {
             use FaultCode::{CatchingUp, DataLost, LedgerContradicted, NodeUnreachable};
-            it.node == Some(status.node)
+            fault.node == Some(status.node)
                 && matches!(
-                    it.code,
+                    fault.code,
                     CatchingUp | DataLost | LedgerContradicted | NodeUnreachable
                 )
         });

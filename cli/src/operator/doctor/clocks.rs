@@ -33,12 +33,12 @@ pub(super) fn compare(seen: &Observations) -> Vec<Problem> {
     if differing.len() <= agreeing.len() {
         return differing.iter().map(outvoted).collect();
     }
-    let times = Vec::from_iter(differing.iter().map(|it| {
+    let times = Vec::from_iter(differing.iter().map(|observed| {
         tr!(
             "node {0} shows {1} ({2})",
-            it.status.node,
-            it.time(),
-            it.offset()
+            observed.status.node,
+            observed.time(),
+            observed.offset()
         )
     }));
     vec![Problem::new(

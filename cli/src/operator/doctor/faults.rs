@@ -79,8 +79,9 @@ fn of_older_node(client: &Client, status: &Status, registry: Option<&Registry>) 
 pub(super) fn merge(mut lists: Vec<NodeFaults<'_>>) -> Vec<Fault> {
     lists.sort_by_key(|it| std::cmp::Reverse(it.status.tree_size));
     let has_leader = lists.iter().any(|list| reaches_leader(list.status));
-    let lacks_backup = |it: &NodeFaults| {
-        it.faults
+    let lacks_backup = |listed: &NodeFaults| {
+        listed
+            .faults
             .iter()
             .any(|it| it.code == FaultCode::BackupMissing)
     };
@@ -210,10 +211,10 @@ fn describe_observed(fault: &Fault, seen: &Observations) -> Problem {
 fn with_pending_removal(fault: &Fault, seen: &Observations) -> Problem {
     let problem = describe_cause(fault);
     let mut nodes = seen.registry.iter().flat_map(|it| &it.nodes);
-    let leaving = nodes.find(|it| {
-        it.standing.is_some()
-            && it.wanted == Some(NodeStanding::Removed)
-            && Some(it.id) != fault.node
+    let leaving = nodes.find(|member| {
+        member.standing.is_some()
+            && member.wanted == Some(NodeStanding::Removed)
+            && Some(member.id) != fault.node
     });
     let Some(leaving) = leaving.filter(|_| fault.code == FaultCode::NodeUnreachable) else {
         return problem;
@@ -266,9 +267,9 @@ fn is_unreachable_at(fault: &Fault, url: &str, seen: &Observations) -> bool {
     let mut addresses = seen.addresses.iter();
     let address = addresses.find(|it| Some(it.node) == fault.node);
     fault.code == FaultCode::NodeUnreachable
-        && address.is_some_and(|it| match &it.api {
+        && address.is_some_and(|address| match &address.api {
             Some(own) => own == api,
-            None => it.p2p.as_deref().map(host) == Some(host(api)),
+            None => address.p2p.as_deref().map(host) == Some(host(api)),
         })
 }
 

@@ -151,9 +151,9 @@ fn register_by_token(
             &park.private_client(key.clone()),
         )?
     };
-    let registration = event.map(|it| {
+    let registration = event.map(|signed| {
         Admission::Registered {
-            event: Box::new(it),
+            event: Box::new(signed),
             members,
         }
         .to_file()
@@ -222,8 +222,11 @@ fn own_address(park: &Park<'_>) -> Result<SocketAddr, Failure> {
 /// Another machine would be admitted to a park on loopback, and then never reach it.
 fn check_reachable(listen: SocketAddr, park: &Park<'_>) -> Result<(), Failure> {
     let nodes = park.client.addresses().unwrap_or_default().nodes;
-    let is_loopback = |it: &NodeAddress| {
-        let p2p = it.p2p.as_ref().and_then(|it| it.parse::<SocketAddr>().ok());
+    let is_loopback = |address: &NodeAddress| {
+        let p2p = address
+            .p2p
+            .as_ref()
+            .and_then(|it| it.parse::<SocketAddr>().ok());
         p2p.is_some_and(|it| it.ip().is_loopback())
     };
     if listen.ip().is_loopback() || nodes.is_empty() || !nodes.iter().all(is_loopback) {

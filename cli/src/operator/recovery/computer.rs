@@ -199,13 +199,13 @@ impl Procedure<'_> {
 fn survey(park: &Park<'_>, browsers: &[BrowserKey]) -> Result<Exposure, Failure> {
     let recovery = state(park)?.key;
     let mut keys = park.client.keys()?.keys;
-    keys.retain(|it| {
-        it.revoked.is_none()
-            && !it.expired
-            && match it.role {
+    keys.retain(|key| {
+        key.revoked.is_none()
+            && !key.expired
+            && match key.role {
                 Role::Node(_) | Role::Delegate(_) => false,
-                Role::Meter(meter) => !is_unowned_key(&it.key, meter, None),
-                _ => Some(it.key) != recovery,
+                Role::Meter(meter) => !is_unowned_key(&key.key, meter, None),
+                _ => Some(key.key) != recovery,
             }
     });
     Ok(Exposure {

@@ -85,9 +85,9 @@ pub(super) fn run(
 
 /// A restore removes every earlier node.
 fn vacancies(source: &Source, count: u64, listen: std::net::SocketAddr) -> Vacancies {
-    let removed = |it| RegisteredNode {
+    let removed = |record| RegisteredNode {
         wanted: Some(NodeStanding::Removed),
-        ..RegisteredNode::of(it)
+        ..RegisteredNode::of(record)
     };
     let registered = Vec::from_iter(source.ledger.members().records().map(removed));
     let last = registered.iter().map(|it| it.id.0).max().unwrap_or(0);
@@ -122,7 +122,7 @@ fn restore_machines(
     let authority = Authority::load_or_create(settings)?;
     if settings
         .client()
-        .is_ok_and(|it| it.status().is_ok_and(|it| it.leader.is_some()))
+        .is_ok_and(|client| client.status().is_ok_and(|it| it.leader.is_some()))
         && !path.with_file_name(vacancies.file).exists()
     {
         warn(&tr!(

@@ -147,10 +147,10 @@ fn history(
     let all = fetch(park)?.identifiers.into_iter();
     let periods = all
         .filter(|it| it.meter.0 == meter && it.kind == kind)
-        .map(|it| IdentifierPeriod {
-            identifier: it.identifier,
-            from: it.from,
-            until: it.until,
+        .map(|period| IdentifierPeriod {
+            identifier: period.identifier,
+            from: period.from,
+            until: period.until,
         });
     Ok(Identifiers {
         meter: MeterId(meter),

@@ -123,7 +123,7 @@ impl Appraisal {
             owner_with_trading: value(owner_annual_gain - lost.max(0)),
         };
         let export_revenue = -fall(&Accounts::export_revenue);
-        let peaks = |it: &Accounts| Peaks::of(it.exchanges.iter().map(|it| it.import));
+        let peaks = |scenario: &Accounts| Peaks::of(scenario.exchanges.iter().map(|it| it.import));
         let days = &base.prices.days;
         let first = with.utility[0].month;
         Appraisal {
@@ -139,8 +139,9 @@ impl Appraisal {
             annual_new_export_revenue: base.park.per_year(new_export_revenue(with, base)),
             annual_spread_gain: base.park.per_year(spread_gain(with, base)),
             annual_generation: -fall(&|it| it.energy().generated.into()),
-            annual_export: -fall(&|it| {
-                it.utility
+            annual_export: -fall(&|account| {
+                account
+                    .utility
                     .iter()
                     .map(|month| i128::from(month.exported))
                     .sum()

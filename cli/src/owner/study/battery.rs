@@ -138,7 +138,9 @@ pub(super) fn dispatch_all(
         let threads = Vec::from_iter((0..all.len()).map(start));
         let threads = threads.into_iter().map(|it| it.map(|thread| thread.join()));
         threads
-            .map(|it| it.map(|done| done.unwrap_or_else(|it| std::panic::resume_unwind(it))))
+            .map(|thread| {
+                thread.map(|done| done.unwrap_or_else(|it| std::panic::resume_unwind(it)))
+            })
             .collect()
     });
 

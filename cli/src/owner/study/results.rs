@@ -135,10 +135,10 @@ impl Study {
             energy: account.months.iter().map(|month| month.energy).sum(),
             costs: account.costs(),
             gain: Gain::of(account.costs(), coverage),
-            investment_gain: scenario.map(|it| {
+            investment_gain: scenario.map(|invested| {
                 base.park.per_year(
                     base.accounts.parties[index].costs().wattle
-                        - it.accounts.parties[index].costs().wattle,
+                        - invested.accounts.parties[index].costs().wattle,
                 )
             }),
             waste: waste[index],

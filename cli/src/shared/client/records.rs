@@ -269,10 +269,12 @@ impl Records for NodeRecords<'_> {
             it.point == Some(point) && LocalMonth::of(it.first, self.park.offset()) == month
         });
         all.sort_by_key(|it| it.event);
-        all.iter().rev().find_map(|it| match it.change {
-            MeteringChange::Demand { watts } => Some(watts),
-            _ => None,
-        })
+        all.iter()
+            .rev()
+            .find_map(|correction| match correction.change {
+                MeteringChange::Demand { watts } => Some(watts),
+                _ => None,
+            })
     }
 
     fn closed_months(&self) -> Vec<ClosedMonth> {

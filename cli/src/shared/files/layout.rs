@@ -73,8 +73,9 @@ pub(crate) fn read<T>(
                     .iter()
                     .any(|it| it.name == role || it.aliases.split('|').any(|name| name == role))
         };
-        saved.retain(|it| {
-            it.strip_prefix("column:")
+        saved.retain(|option| {
+            option
+                .strip_prefix("column:")
                 .and_then(|it| it.rsplit_once('='))
                 .is_none_or(|it| is_own(it.1))
         });

@@ -178,13 +178,13 @@ pub(super) struct Start {
 
 /// Says what was sold ahead and cannot be delivered.
 pub(super) fn shortfall_warnings(plan: &Plan, offset: i16) -> impl Iterator<Item = String> {
-    plan.shortfalls.iter().map(move |it| {
+    plan.shortfalls.iter().map(move |shortfall| {
         tr!(
             "the battery cannot deliver {0} kWh of your sell orders from {1} to {2}, and you pay \
              for what you do not deliver; reduce those that are still open: wattle orders",
-            shown::short_kwh(it.missing.0.into()),
-            wattle_words::moment::plain_text(it.first, offset),
-            wattle_words::moment::day_and_time(it.last.next(), offset).1
+            shown::short_kwh(shortfall.missing.0.into()),
+            wattle_words::moment::plain_text(shortfall.first, offset),
+            wattle_words::moment::day_and_time(shortfall.last.next(), offset).1
         )
     })
 }

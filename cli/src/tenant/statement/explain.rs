@@ -118,9 +118,9 @@ fn settled(explanation: &Explanation) -> SettledLine {
         .meters
         .iter()
         .filter(|it| it.basis.is_estimate());
-    let postings = explanation.amounts.iter().map(|it| Posting {
-        kind: it.kind,
-        amount: it.amount,
+    let postings = explanation.amounts.iter().map(|posting| Posting {
+        kind: posting.kind,
+        amount: posting.amount,
     });
     SettledLine {
         interval: explanation.interval,

@@ -204,9 +204,9 @@ fn add_content(document: &mut Document, matched: &Matched, hourly: bool) {
             [shown::short_kwh(total.restated)].into_iter().chain(blank),
         );
     }
-    let cells = energies(&total.sums).map(|it| {
+    let cells = energies(&total.sums).map(|energy| {
         total
-            .unless_withheld(it)
+            .unless_withheld(energy)
             .map_or(view::WITHHELD.into(), shown::short_kwh)
     });
     table.labeled(

@@ -59,7 +59,8 @@ pub fn bill_lines(
     }
 
     let rest = &line.unmatched;
-    let [imported, solar, other] = [rest.need, rest.green, rest.other].map(|it| i128::from(it.0));
+    let [imported, solar, other] =
+        [rest.need, rest.green, rest.other].map(|energy| i128::from(energy.0));
     let value = |energy: i128, price: Price| energy * i128::from(price.0);
     let cost = value(imported, retail);
     let revenue = value(solar, feed_in);

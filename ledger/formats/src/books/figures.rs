@@ -27,7 +27,7 @@ pub struct ParkFigures {
 }
 
 fn wide(energy: Observed<WattHours>) -> Figure {
-    energy.map(|it| it.0.into())
+    energy.map(|energy| energy.0.into())
 }
 
 impl ParkFigures {
@@ -38,17 +38,20 @@ impl ParkFigures {
         traced: Observed<ParkUse>,
         factor_mg: Option<i128>,
     ) -> ParkFigures {
-        let account = whole.and_then(|it| it.solar.as_ref());
+        let account = whole.and_then(|month| month.solar.as_ref());
         let mut figures = match account {
             Some(account) => ParkFigures::of_account(account, traced.value()),
-            None => ParkFigures::of_trace(traced, whole.and_then(|it| it.energy.exported)),
+            None => ParkFigures::of_trace(traced, whole.and_then(|month| month.energy.exported)),
         };
 
-        let has_import = |it: &&Reconciliation| it.energy.source.is_some() || account.is_none();
-        let stated = whole.filter(has_import).map(|it| wide(it.grid_import));
-        let uncovered = (figures.used + figures.green.map(|it| -it)).value();
+        let has_import =
+            |month: &&Reconciliation| month.energy.source.is_some() || account.is_none();
+        let stated = whole
+            .filter(has_import)
+            .map(|month| wide(month.grid_import));
+        let uncovered = (figures.used + figures.green.map(|energy| -energy)).value();
         figures.imported = stated
-            .filter(|it| it.value().is_some())
+            .filter(|energy| energy.value().is_some())
             .unwrap_or(Observed::new(uncovered, false));
         figures.at_factor(factor_mg)
     }
@@ -74,14 +77,14 @@ impl ParkFigures {
     /// A month before the billing rules has no account, but can have a measured export.
     fn of_trace(traced: Observed<ParkUse>, metered: Option<WattHours>) -> ParkFigures {
         let traced = traced.map(|mut it| {
-            it.limit_to_export(metered.map_or(0, |it| it.0.into()));
+            it.limit_to_export(metered.map_or(0, |energy| energy.0.into()));
             it
         });
         ParkFigures {
-            generated: traced.map(|it| it.generated),
-            exported: traced.map(|it| it.exported),
-            used: traced.map(|it| it.used),
-            green: traced.map(|it| it.green),
+            generated: traced.map(|sums| sums.generated),
+            exported: traced.map(|sums| sums.exported),
+            used: traced.map(|sums| sums.used),
+            green: traced.map(|sums| sums.green),
             ..ParkFigures::default()
         }
     }
@@ -89,7 +92,7 @@ impl ParkFigures {
     /// Sets the green energy to the generation that stayed. `by_points` is the solar energy that
     /// the points sent out together. Only interval meters measure that, and so what the lines lost.
     pub(super) fn derive_green(&mut self, by_points: Option<i128>) {
-        let Some(generated) = self.generated.value().filter(|it| *it > 0) else {
+        let Some(generated) = self.generated.value().filter(|energy| *energy > 0) else {
             self.green = self.generated;
             return;
         };
@@ -100,7 +103,7 @@ impl ParkFigures {
             unused = unused.max(by_points);
         } else if let Some(own) = by_points {
             unused = Some(own);
-            self.exported = self.exported.map(|it| it.min(own));
+            self.exported = self.exported.map(|energy| energy.min(own));
         }
 
         let green = unused.zip(self.used.value());
@@ -120,7 +123,7 @@ impl ParkFigures {
     /// The same energy at another emission factor.
     #[must_use]
     pub fn at_factor(mut self, factor_mg: Option<i128>) -> ParkFigures {
-        let weigh = |factor| self.imported.map(|it| it.saturating_mul(factor));
+        let weigh = |factor| self.imported.map(|energy| energy.saturating_mul(factor));
         self.co2_ug = factor_mg.map(weigh).unwrap_or_default();
         self
     }
@@ -130,7 +133,7 @@ impl ParkFigures {
         let both = self
             .green
             .value()
-            .zip(self.used.value().filter(|it| *it > 0));
+            .zip(self.used.value().filter(|energy| *energy > 0));
         let share = both.map(|(green, used)| green * 10_000 / used);
         Observed::new(share, self.green.is_measured())
     }

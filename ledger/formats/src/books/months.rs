@@ -106,7 +106,7 @@ impl Books {
 
     /// Reads an accepted action, for a caller who passes the facts to [`Books::read`].
     pub fn read_action(&mut self, author: PublicKey, action: &Action) {
-        let change = Change::of(author, action).map(|it| (self.closes.len(), it));
+        let change = Change::of(author, action).map(|change| (self.closes.len(), change));
         self.changes.extend(change);
         self.record_action_history(author, action);
 
@@ -206,7 +206,7 @@ impl Books {
             }
             Booking::Sweep(it) => self.amend(it.month, |close| {
                 let income = [it.wheeling, it.fees, it.balancing];
-                close.swept = Some(income.iter().map(|it| i128::from(it.0)).sum());
+                close.swept = Some(income.iter().map(|amount| i128::from(amount.0)).sum());
             }),
             Booking::UtilityBill(month, bill) => self.amend(month, |close| {
                 (close.utility_bill, close.resale) = (bill.cloned(), None);
@@ -315,9 +315,10 @@ impl Books {
         let row = covering.min_by_key(|row| row.is_deducted != is_second);
         let last = match row {
             Some(row) => {
-                let same =
-                    rows.filter(|it| (it.point, it.is_deducted) == (row.point, row.is_deducted));
-                same.map(|it| it.period)
+                let same = rows.filter(|other| {
+                    (other.point, other.is_deducted) == (row.point, row.is_deducted)
+                });
+                same.map(|other| other.period)
                     .fold(row.period, IntervalRange::span)
                     .last
             }
@@ -330,8 +331,8 @@ impl Books {
             }
         };
         // A bill can estimate days of the month before its own, and the true-up corrects that bill.
-        let covers = |it: &BilledPeriod| {
-            row.is_some_and(|row| (it.meter, it.period) == (row.meter, row.period))
+        let covers = |noted: &BilledPeriod| {
+            row.is_some_and(|row| (noted.meter, noted.period) == (row.meter, row.period))
         };
         let billed_in = closed
             .into_iter()

@@ -189,7 +189,7 @@ impl MoneyBalance {
     /// points are neither income nor cost. `None` until the utility bill is recorded.
     pub fn kept(&self) -> Option<Money> {
         self.margin
-            .map(|it| Money(it.0.saturating_sub(self.own_use.0)))
+            .map(|margin| Money(margin.0.saturating_sub(self.own_use.0)))
     }
 }
 
@@ -290,7 +290,7 @@ impl Reconciliation {
         let is_none = self
             .utility_lines
             .as_ref()
-            .is_some_and(|it| it.has_no_export);
+            .is_some_and(|lines| lines.has_no_export);
         let exported = self.utility_bill.as_ref()?.exported;
         (exported.0 > 0 || is_none).then_some(exported)
     }
@@ -309,7 +309,7 @@ impl Reconciliation {
     pub fn count(&self, outcome: CheckOutcome) -> usize {
         self.outcomes()
             .into_values()
-            .filter(|it| *it == outcome)
+            .filter(|own| *own == outcome)
             .count()
     }
 
@@ -317,29 +317,34 @@ impl Reconciliation {
     pub fn failures(&self) -> impl Iterator<Item = &Check> {
         self.checks
             .iter()
-            .filter(|it| it.outcome == CheckOutcome::Failed)
+            .filter(|check| check.outcome == CheckOutcome::Failed)
     }
 
     /// The bills that do not follow from their registers and leases.
     pub fn failed_bills(&self) -> impl Iterator<Item = &BillCheck> {
         self.bills
             .iter()
-            .filter(|it| it.outcome == CheckOutcome::Failed)
+            .filter(|check| check.outcome == CheckOutcome::Failed)
     }
 
     /// Calculates the excess under another limit than the default.
     pub fn apply_limit(&mut self, limit: ResaleLimit) {
-        self.overcharge.iter_mut().for_each(|it| it.apply(limit));
+        self.overcharge
+            .iter_mut()
+            .for_each(|overcharge| overcharge.apply(limit));
     }
 
     /// The failure of a check that has no subject.
     pub fn failure(&self, code: CheckCode) -> Option<&Check> {
-        self.failures().find(|it| it.code == code)
+        self.failures().find(|check| check.code == code)
     }
 
     /// The losses, unless the grid's energy is prorated or covers another period than the bills.
     pub fn measured_losses(&self) -> Option<WattHours> {
-        let check = self.checks.iter().find(|it| it.code == CheckCode::Losses)?;
+        let check = self
+            .checks
+            .iter()
+            .find(|check| check.code == CheckCode::Losses)?;
         let is_measured = check.outcome != CheckOutcome::NotChecked
             && self.energy.source != Some(GridSource::MainMeterProrated);
         self.energy.losses.filter(|_| is_measured)

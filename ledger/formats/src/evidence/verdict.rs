@@ -234,7 +234,7 @@ fn head(trust: &Trust<'_>, checkpoint: &Checkpoint, note: &Note) -> Result<Head,
         .split_first()
         .expect("the founding nodes' policy is among them");
     let unknown = one.unknown.iter();
-    let unknown = unknown.filter(|line| others.iter().all(|it| it.unknown.contains(line)));
+    let unknown = unknown.filter(|line| others.iter().all(|other| other.unknown.contains(line)));
     Ok(Head {
         size: checkpoint.size(),
         root: *checkpoint.root(),
@@ -250,20 +250,25 @@ fn signers_of<'a>(
     verdict: &'a PolicyVerdict,
 ) -> impl Iterator<Item = Signer> + 'a {
     let logs = verdict.log_signatures.iter().map(move |key| Signer {
-        node: nodes.iter().find(|it| it.log == *key.key()).map(|it| it.id),
+        node: nodes
+            .iter()
+            .find(|record| record.log == *key.key())
+            .map(|record| record.id),
         is_cosigner: false,
         name: key.name().to_owned(),
         key: *key.key(),
     });
     let cosigned = policy.witnesses().iter();
-    let cosigned = cosigned.filter(|it| verdict.cosigned.contains_key(&it.name));
-    let cosigners = cosigned.map(move |it| {
-        let own = nodes.iter().find(|node| node.cosigner == *it.key.key());
+    let cosigned = cosigned.filter(|signature| verdict.cosigned.contains_key(&signature.name));
+    let cosigners = cosigned.map(move |signature| {
+        let own = nodes
+            .iter()
+            .find(|node| node.cosigner == *signature.key.key());
         Signer {
             node: own.map(|node| node.id),
             is_cosigner: true,
-            name: it.key.name().to_owned(),
-            key: *it.key.key(),
+            name: signature.key.name().to_owned(),
+            key: *signature.key.key(),
         }
     });
     logs.chain(cosigners)

@@ -112,18 +112,18 @@ fn a_moved_meter_measures_the_point_of_its_latest_assignment() {
     let mut holders = metered();
     let at = |holders: &Holders, interval| holders.point(METER, DeliveryInterval(interval));
     assert_eq!(
-        [99, 100].map(|it| at(&holders, it)),
+        [99, 100].map(|interval| at(&holders, interval)),
         [None, Some(PointId(1))]
     );
     accept(&mut holders, &assign(2, 110));
     accept(&mut holders, &assign(3, 110));
-    let points = [109, 110].map(|it| at(&holders, it));
+    let points = [109, 110].map(|interval| at(&holders, interval));
     assert_eq!(points, [Some(PointId(1)), Some(PointId(3))]);
 
     // An assignment from before the meter's first interval holds at that interval too.
     let mut holders = metered();
     accept(&mut holders, &assign(2, 90));
-    let points = [89, 90, 100].map(|it| at(&holders, it));
+    let points = [89, 90, 100].map(|interval| at(&holders, interval));
     assert_eq!(points, [None, Some(PointId(2)), Some(PointId(2))]);
 }
 

@@ -44,7 +44,7 @@ impl IdentifierHistory {
             Action::Backdate { .. } => action
                 .backdated()
                 .iter()
-                .for_each(|it| self.read((entry, now), it)),
+                .for_each(|inner| self.read((entry, now), inner)),
             Action::InstallMeter { meter, setup, .. } => {
                 self.set_up((entry, now), meter.id, meter.from, setup, "");
             }
@@ -105,9 +105,14 @@ impl IdentifierHistory {
     ) {
         let end = |period: &IdentifierPeriod| period.until.map_or(now, |until| until.min(now));
         for old in self.current.remove(&(meter, kind)).unwrap_or_default() {
-            let kept = new.iter().filter(|it| it.identifier == old.identifier);
+            let kept = new
+                .iter()
+                .filter(|period| period.identifier == old.identifier);
             let mut from = old.from;
-            for (start, stop) in kept.map(|it| (it.from, end(it))).chain([(now, now)]) {
+            for (start, stop) in kept
+                .map(|period| (period.from, end(period)))
+                .chain([(now, now)])
+            {
                 let until = start.min(end(&old));
                 if from < until {
                     self.retractions.push(Retraction {
@@ -149,7 +154,7 @@ mod tests {
             history.read((7, DeliveryInterval(100)), &action);
         }
         let all = history.retractions().iter();
-        all.map(|it| (it.identifier.clone(), it.from.0, it.until.0))
+        all.map(|period| (period.identifier.clone(), period.from.0, period.until.0))
             .collect()
     }
 

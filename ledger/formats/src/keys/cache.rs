@@ -51,7 +51,7 @@ mod tests {
         let powers = cache
             .keys
             .values()
-            .filter_map(|it| it.0.as_ref()?.powers.as_ref());
+            .filter_map(|entry| entry.0.as_ref()?.powers.as_ref());
         assert_eq!(powers.count(), POWERS_MAX);
 
         cache.get(&key(KEYS_MAX));

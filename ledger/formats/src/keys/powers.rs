@@ -57,7 +57,7 @@ impl Powers {
         let mut window_bits = 0;
         for power in &self.0 {
             if window_bits < DIGIT_BITS {
-                window += bytes.next().map_or(0, |it| usize::from(*it)) << window_bits;
+                window += bytes.next().map_or(0, |byte| usize::from(*byte)) << window_bits;
                 window_bits += 8;
             }
             let digit = window % (2 * DIGIT_MAX);

@@ -72,7 +72,7 @@ mod tests {
             if let Some(number) = parse_decimal(&text) {
                 prop_assert_eq!(number.to_string(), &*text);
             }
-            occurs("Base64", decode_base64(&text).is_some_and(|it| !it.is_empty()));
+            occurs("Base64", decode_base64(&text).is_some_and(|bytes| !bytes.is_empty()));
             if let Some(bytes) = decode_base64(&text) {
                 prop_assert_eq!(encode_base64(&bytes), text);
             }

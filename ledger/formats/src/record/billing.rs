@@ -129,13 +129,13 @@ impl Record {
 
     /// The landlord's details in this record, unless a text could not be printed on a bill.
     pub fn seller(&self) -> Option<Party> {
-        self.read_public(Record::SELLER).filter(|it: &Party| {
+        self.read_public(Record::SELLER).filter(|seller: &Party| {
             let texts = [
-                &it.legal_name,
-                &it.tax_id,
-                &it.address,
-                &it.bank,
-                &it.bank_account,
+                &seller.legal_name,
+                &seller.tax_id,
+                &seller.address,
+                &seller.bank,
+                &seller.bank_account,
             ];
             texts.iter().all(|text| text.is_empty() || is_text(text))
         })

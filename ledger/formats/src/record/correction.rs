@@ -109,7 +109,7 @@ mod tests {
 
     #[test]
     fn multi_record_correction_is_read_only_if_all_parts_are_present() {
-        let inputs: Vec<u8> = (0..100_000u32).map(|it| (it % 251) as u8).collect();
+        let inputs: Vec<u8> = (0..100_000u32).map(|index| (index % 251) as u8).collect();
         let record = |action| match action {
             Action::Record(record) => record,
             other => panic!("{other:?}"),

@@ -45,7 +45,7 @@ impl DemandLine {
         let mut bands = self.bands.iter().flatten();
         self.watts > 0
             && self.price >= Price::ZERO
-            && bands.all(|it| *it >= WattHours::ZERO)
+            && bands.all(|energy| *energy >= WattHours::ZERO)
             && are_windows_valid(&self.windows)
     }
 
@@ -56,7 +56,10 @@ impl DemandLine {
 }
 
 pub(super) fn are_windows_valid(windows: &[BandWindow]) -> bool {
-    windows.len() <= WINDOWS_MAX && windows.iter().all(|it| usize::from(it.band) < BANDS)
+    windows.len() <= WINDOWS_MAX
+        && windows
+            .iter()
+            .all(|window| usize::from(window.band) < BANDS)
 }
 
 impl Record {

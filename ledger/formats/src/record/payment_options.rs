@@ -26,7 +26,7 @@ impl PaymentOptions {
 
     /// Whether a text can be a code. Only ASCII is, so that a review shows every difference.
     pub fn is_code(text: &str) -> bool {
-        text.len() <= Self::CODE_BYTES_MAX && text.bytes().all(|it| (b' '..=b'~').contains(&it))
+        text.len() <= Self::CODE_BYTES_MAX && text.bytes().all(|byte| (b' '..=b'~').contains(&byte))
     }
 
     /// Whether a text can be dialed. A comma precedes an extension.
@@ -34,7 +34,7 @@ impl PaymentOptions {
         text.len() <= Self::PHONE_BYTES_MAX
             && text
                 .bytes()
-                .all(|it| it.is_ascii_digit() || b" +-(),".contains(&it))
+                .all(|byte| byte.is_ascii_digit() || b" +-(),".contains(&byte))
     }
 
     /// The action that replaces the earlier options.

@@ -46,7 +46,7 @@ impl BandNames {
     ) -> Option<&'a BandNames> {
         let own = BandNames::new(tariff, prices, Vec::new());
         all.iter()
-            .rfind(|it| (it.tariff, it.prices) == (tariff, own.prices))
+            .rfind(|average| (average.tariff, average.prices) == (tariff, own.prices))
     }
 
     /// The action that records them.
@@ -113,7 +113,7 @@ impl AveragePrice {
 
     /// The resulting price, rounded down.
     pub fn price(&self) -> Option<Price> {
-        let inputs = self.inputs.filter(|it| it.imported.0 > 0)?;
+        let inputs = self.inputs.filter(|stated| stated.imported.0 > 0)?;
         let pricing = AveragePricing {
             provisional: Price::ZERO,
             uplift_bp: self.uplift_bp,

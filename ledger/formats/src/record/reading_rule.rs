@@ -81,6 +81,6 @@ impl Record {
     /// The rule in this record, if it is valid. Only the ledger's state says whether it applies.
     pub fn reading_rule(&self) -> Option<ReadingRule> {
         self.read_public(Record::READING_RULE)
-            .filter(|it: &ReadingRule| READING_DAYS.contains(&it.day))
+            .filter(|rule: &ReadingRule| READING_DAYS.contains(&rule.day))
     }
 }

@@ -109,20 +109,25 @@ impl Record {
     /// The price in this record, if it is valid. Only the ledger's state says whether it applies.
     pub fn feed_in_price(&self) -> Option<FeedInPrice> {
         self.read_public(Record::FEED_IN_PRICE)
-            .filter(|it: &FeedInPrice| {
-                it.price.is_none_or(|it| (0..=PRICE_MAX).contains(&it.0)) && is_text(&it.reason)
+            .filter(|record: &FeedInPrice| {
+                record
+                    .price
+                    .is_none_or(|price| (0..=PRICE_MAX).contains(&price.0))
+                    && is_text(&record.reason)
             })
     }
 
     /// The rating in this record, if it is of that kind and valid.
     pub fn plant_rating(&self) -> Option<PlantRating> {
         self.read_public(Record::PLANT_RATING)
-            .filter(|it: &PlantRating| it.watts > 0 && is_text(&it.reason))
+            .filter(|rating: &PlantRating| rating.watts > 0 && is_text(&rating.reason))
     }
 
     /// The factor in this record, if it is of that kind and valid.
     pub fn restated_factor(&self) -> Option<RestatedFactor> {
         self.read_public(Record::RESTATED_FACTOR)
-            .filter(|it: &RestatedFactor| is_text(&it.factor.name) && is_text(&it.factor.source))
+            .filter(|restated: &RestatedFactor| {
+                is_text(&restated.factor.name) && is_text(&restated.factor.source)
+            })
     }
 }

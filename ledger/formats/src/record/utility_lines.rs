@@ -107,7 +107,7 @@ impl UtilityLines {
 
     /// Whether readers accept it.
     pub fn is_valid(&self) -> bool {
-        let basic = self.basic.map(|it| it.price);
+        let basic = self.basic.map(|charge| charge.price);
         let mut prices = self
             .prices
             .iter()
@@ -115,9 +115,9 @@ impl UtilityLines {
             .flatten();
         let mut energies = self.energies.iter().flatten().chain([&self.added_losses]);
 
-        prices.all(|it| (0..=LINE_PRICE_MAX).contains(&it.0))
-            && energies.all(|it| *it >= WattHours::ZERO)
-            && self.basic.is_none_or(|it| it.watts > 0)
+        prices.all(|price| (0..=LINE_PRICE_MAX).contains(&price.0))
+            && energies.all(|energy| *energy >= WattHours::ZERO)
+            && self.basic.is_none_or(|charge| charge.watts > 0)
             && are_windows_valid(&self.windows)
             && self.remainder_reason.len() <= TEXT_BYTES_MAX
     }
@@ -146,7 +146,7 @@ impl UtilityLines {
     /// Whether the lines add up to those charges, within 1%.
     pub fn add_up_to(&self, purchases: i128) -> bool {
         self.remainder(purchases)
-            .is_some_and(|it| it.abs() * 100 <= purchases.abs() * EXPLAINED_PERCENT)
+            .is_some_and(|remainder| remainder.abs() * 100 <= purchases.abs() * EXPLAINED_PERCENT)
     }
 
     /// Whether they add up to those charges, or the tenants' prices include the remainder.
@@ -204,7 +204,7 @@ impl UtilityLines {
 
     /// The same in the form that version 0.8 and earlier read, if the bill has a demand.
     pub fn demand_line(&self) -> Option<DemandLine> {
-        let demand = self.basic.filter(|it| !it.is_capacity)?;
+        let demand = self.basic.filter(|charge| !charge.is_capacity)?;
         let mut line = DemandLine::new(self.month, demand.watts, demand.price);
         line.bands = self.energies;
         if self.energies.is_some() {
@@ -242,7 +242,7 @@ mod tests {
     fn lines() -> UtilityLines {
         let mut lines = UtilityLines::new(LocalMonth::new(2025, 12).unwrap());
         let kwh = [710_280, 2_240_962, 2_927_017, 2_202_420, 0];
-        lines.energies = Some(kwh.map(|it| WattHours(it * 1_000)));
+        lines.energies = Some(kwh.map(|amount| WattHours(amount * 1_000)));
         for (band, price) in [651_940, 641_489, 560_008, 568_279].into_iter().enumerate() {
             lines.prices[band] = Some(Price(price));
         }

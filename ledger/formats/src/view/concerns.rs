@@ -215,7 +215,7 @@ impl Holders {
         };
         let own = evidence
             .ok()
-            .filter(|it| Some(it.genesis().park()) == self.park);
+            .filter(|parsed| Some(parsed.genesis().park()) == self.park);
         match own.map(|evidence| evidence.subject()) {
             Some(Subject::Heads { .. }) => EntryAudience::Everyone,
             Some(Subject::Events { key, .. }) => match self.role(&key) {

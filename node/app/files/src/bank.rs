@@ -378,11 +378,11 @@ impl<'a> Layout<'a> {
                 Some(at) => self.money_in(&clean_cell(row, at), &self.headers[at])?,
                 None => self.money(row, Role::Amount)?,
             };
-            let signed = |it: i64| {
+            let signed = |amount: i64| {
                 if merchant.is_refund(row) {
-                    -it.saturating_abs()
+                    -amount.saturating_abs()
                 } else {
-                    it
+                    amount
                 }
             };
             return Ok(amount.map(|it| (signed(it), Source::Words)));

@@ -220,7 +220,7 @@ pub(crate) fn zeros(
     let is_supplied = |at| {
         supplies
             .iter()
-            .any(|it| it.get(at).is_some_and(|it| it.0 > 0))
+            .any(|supply| supply.get(at).is_some_and(|it| it.0 > 0))
     };
     // A file does not always say that its meter is a plant's.
     let hours = hourly_sums(readings);

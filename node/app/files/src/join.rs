@@ -199,10 +199,10 @@ impl Series {
         } else if !is_curve(self) && !is_curve(later) {
             let mut periods = self.periods();
             for total in later.periods() {
-                let is_known = |it: &Total| {
-                    (it.first, it.last) == (total.first, total.last)
-                        && is_equal(it.energy, total.energy)
-                        && total.bands.is_none_or(|bands| it.bands == Some(bands))
+                let is_known = |other: &Total| {
+                    (other.first, other.last) == (total.first, total.last)
+                        && is_equal(other.energy, total.energy)
+                        && total.bands.is_none_or(|bands| other.bands == Some(bands))
                 };
                 let known = Vec::from_iter(overlapping(&periods, &total).copied());
                 if known.is_empty() || !known.iter().all(is_known) && keeps_later(total.first)? {

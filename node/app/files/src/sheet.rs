@@ -348,9 +348,9 @@ impl Cells {
                 return Err(Reason::DecodesTooLarge.at(line));
             }
 
-            let mark = |it: &crate::table::Cell<'_>| Mark {
-                is_merged: it.is_merged,
-                is_typed: it.is_typed,
+            let mark = |cell: &crate::table::Cell<'_>| Mark {
+                is_merged: cell.is_merged,
+                is_typed: cell.is_typed,
             };
             all.marks.insert(line, cells.iter().map(mark).collect());
             // No heading, name or number is longer, and long texts are slow to classify.

@@ -286,11 +286,11 @@ fn merchant_statements_give_gross_payments_with_their_refunds_and_fees() {
         let statement =
             bank_statement(&encoding_rs::GB18030.encode(&text).0, &options(&[])).unwrap();
         let all = &statement.transactions;
-        let read = all.iter().map(|it| {
+        let read = all.iter().map(|transfer| {
             (
-                it.date.to_string(),
-                &it.serial[..],
-                it.amount.0 / Money::YUAN.0,
+                transfer.date.to_string(),
+                &transfer.serial[..],
+                transfer.amount.0 / Money::YUAN.0,
             )
         });
         let truth = ORDERS.map(|(time, order, yuan)| (time[..10].to_owned(), order, yuan));

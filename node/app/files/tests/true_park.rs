@@ -146,12 +146,14 @@ fn day(at: DeliveryInterval) -> Date {
 }
 
 fn periods(series: &Series) -> Vec<Period> {
-    let periods = series.periods().into_iter().map(|it| Period {
-        start: day(it.first),
-        end: day(it.last.next()),
-        kwh: it.energy.0 / 1_000,
-        bands: it.bands.map(|all| [0, 1, 2, 3].map(|at| all[at].0 / 1_000)),
-        demand_kw: it.demand_w.map(|it| it / 1_000),
+    let periods = series.periods().into_iter().map(|period| Period {
+        start: day(period.first),
+        end: day(period.last.next()),
+        kwh: period.energy.0 / 1_000,
+        bands: period
+            .bands
+            .map(|all| [0, 1, 2, 3].map(|at| all[at].0 / 1_000)),
+        demand_kw: period.demand_w.map(|it| it / 1_000),
     });
     periods.collect()
 }
@@ -179,8 +181,8 @@ fn truthful_answers_give_the_true_park_in_every_form() {
             file.how
         );
         for meter in &form.meters {
-            let is_own = |it: &&Series| {
-                let name = it.participant.as_deref();
+            let is_own = |other: &&Series| {
+                let name = other.participant.as_deref();
                 name.is_none_or(|name| meter.name.starts_with(name))
             };
             let series = file.series.iter().find(is_own).expect(meter.name);

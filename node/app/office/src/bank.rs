@@ -504,12 +504,12 @@ impl Row {
         payments: &[RecordedPayment<'_>],
         assigned: Option<Option<ParticipantId>>,
     ) {
-        let is_same = |it: &Payment| {
-            it.amount.0 > 0
-                && it.reference.trim_end_matches(PART_MARK)
+        let is_same = |payment: &Payment| {
+            payment.amount.0 > 0
+                && payment.reference.trim_end_matches(PART_MARK)
                     == self.reference.trim_end_matches(PART_MARK)
-                && (it.date == self.date
-                    || !it.is_dated
+                && (payment.date == self.date
+                    || !payment.is_dated
                     || self.reference.len() >= UNIQUE_SERIAL_BYTES)
         };
         let mut same: Vec<_> = payments.iter().filter(|(_, it)| is_same(it)).collect();

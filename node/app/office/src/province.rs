@@ -90,8 +90,9 @@ fn with_hours_of(
     let prices =
         bands::day(tariff, LocalMonth::of(now, offset), DayKind::Workday).unwrap_or_default();
     let month = LocalQuarter::of(now, offset).month;
-    let has_hours = |it: &&Province| {
-        it.hours
+    let has_hours = |tariff: &&Province| {
+        tariff
+            .hours
             .as_ref()
             .is_some_and(|it| changes(it.day(month)).eq(changes(&prices)))
     };

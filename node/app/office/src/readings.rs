@@ -286,9 +286,9 @@ impl<'a> Import<'a> {
             Some(accumulated) => {
                 // As hand readings, they yield to what a device reports later.
                 file.reads
-                    .extend(accumulated.registers.iter().map(|it| BillingRead {
-                        interval: it.interval,
-                        register: it.register,
+                    .extend(accumulated.registers.iter().map(|read| BillingRead {
+                        interval: read.interval,
+                        register: read.register,
                         bands: None,
                     }));
                 accumulated.bands
@@ -335,11 +335,11 @@ impl<'a> Import<'a> {
         }
 
         let last = accumulated.registers.last();
-        if last.is_some_and(|it| {
-            it.interval < history.latest.interval
+        if last.is_some_and(|previous| {
+            previous.interval < history.latest.interval
                 && history
-                    .at(it.interval)
-                    .is_some_and(|old| old != it.register)
+                    .at(previous.interval)
+                    .is_some_and(|old| old != previous.register)
         }) {
             plan.notes.push(tr!(
                 "warning: meter {}: later readings keep their registers; if they came from daily \

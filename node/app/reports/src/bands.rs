@@ -55,10 +55,10 @@ impl<'a> Bands<'a> {
         let index = month.0 % 12;
         if let Some(windows) = self.stored {
             let band = |quarter: u8| {
-                let own = windows.iter().find(|it| {
-                    it.months & (1 << index) != 0
-                        && it.days & (1 << kind as u8) != 0
-                        && (it.from_quarter..it.until_quarter).contains(&quarter)
+                let own = windows.iter().find(|window| {
+                    window.months & (1 << index) != 0
+                        && window.days & (1 << kind as u8) != 0
+                        && (window.from_quarter..window.until_quarter).contains(&quarter)
                 });
                 own.map_or(FLAT_BAND, |it| it.band.min(DEEP_VALLEY))
             };
@@ -74,9 +74,9 @@ impl<'a> Bands<'a> {
                 .seasons
                 .get(usize::from(plain.months[index as usize]))?;
             let ranges = season.ranges.iter();
-            let quarters = |it: &BandRange| {
-                (it.from_quarter..it.until_quarter).map({
-                    let band = register_of(it.band);
+            let quarters = |window: &BandRange| {
+                (window.from_quarter..window.until_quarter).map({
+                    let band = register_of(window.band);
                     move |_| band
                 })
             };

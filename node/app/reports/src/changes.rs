@@ -154,11 +154,11 @@ impl ChangeDetails {
             .filter(|it| it.action == "set_lease")
             .cloned()
             .collect();
-        all.retain(|it| {
-            !is_tariff(it)
+        all.retain(|change| {
+            !is_tariff(change)
                 || !leases
                     .iter()
-                    .any(|own| own.first == it.first && own.event > it.event)
+                    .any(|own| own.first == change.first && own.event > change.event)
         });
     }
 

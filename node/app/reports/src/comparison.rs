@@ -331,10 +331,10 @@ impl Comparison {
     /// What the comparison found, in one or two sentences.
     pub fn verdict(&self) -> String {
         let (all, differing) = self.counts();
-        let has_parts = |it: &ComparedTenant| {
+        let has_parts = |tenant: &ComparedTenant| {
             Part::ALL[1..]
                 .iter()
-                .any(|part| part.of(&it.spreadsheet).is_some())
+                .any(|part| part.of(&tenant.spreadsheet).is_some())
         };
         if self.has_amounts() {
             tr!(
@@ -404,12 +404,12 @@ impl Comparison {
 
     fn sheet(&self) -> Sheet {
         let amount = |value: Option<i128>| value.map_or(Cell::text(""), Cell::yuan);
-        let row = |it: &ComparedTenant| {
+        let row = |tenant: &ComparedTenant| {
             vec![
-                Cell::text(&it.name),
-                amount(it.spreadsheet.amount),
-                amount(it.draft.amount),
-                Cell::yuan(it.difference),
+                Cell::text(&tenant.name),
+                amount(tenant.spreadsheet.amount),
+                amount(tenant.draft.amount),
+                Cell::yuan(tenant.difference),
             ]
         };
         Sheet {

@@ -95,18 +95,18 @@ impl Markup {
 
     /// One row for each tenant.
     pub fn sheet(&self) -> Sheet {
-        let row = |it: &TenantMarkup| {
+        let row = |tenant: &TenantMarkup| {
             vec![
-                Cell::text(&it.name),
-                Cell::Number(it.energy, 3),
-                Cell::yuan(it.paid),
-                Cell::Number(it.price, 6),
+                Cell::text(&tenant.name),
+                Cell::Number(tenant.energy, 3),
+                Cell::yuan(tenant.paid),
+                Cell::Number(tenant.price, 6),
                 Cell::optional(self.utility_price, 6),
-                Cell::optional(it.markup_bp, 2),
-                Cell::yuan(it.fees),
-                Cell::optional(it.with_fees_bp, 2),
+                Cell::optional(tenant.markup_bp, 2),
+                Cell::yuan(tenant.fees),
+                Cell::optional(tenant.with_fees_bp, 2),
                 Cell::Number(self.limit_bp.into(), 2),
-                Cell::Text(if it.above_limit {
+                Cell::Text(if tenant.above_limit {
                     tr!("above the limit")
                 } else {
                     String::new()

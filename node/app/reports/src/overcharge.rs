@@ -140,8 +140,8 @@ impl PeriodExcess {
         let answer = months.iter().map(|it| it.1.answer).max()?;
         let possible = sum(|it| it.possible_excess.or(it.excess).unwrap_or_default());
         let has_possible = months.iter().any(|it| it.1.possible_excess.is_some());
-        let cleared = |it: &Overcharge| match it.answer {
-            OverchargeAnswer::NoneFound => it.excused,
+        let cleared = |month: &Overcharge| match month.answer {
+            OverchargeAnswer::NoneFound => month.excused,
             _ => Money::ZERO,
         };
 
@@ -225,10 +225,10 @@ impl PeriodExcess {
             }
         }
 
-        let possible = self.possible_excess.map(|it| {
+        let possible = self.possible_excess.map(|excess| {
             tr!(
                 "With the least favorable of those figures, the excess is {}.",
-                shown::amount(it)
+                shown::amount(excess)
             )
         });
         let causes = by_text.into_iter();
@@ -345,10 +345,10 @@ impl PeriodExcess {
             document.table(self.table(names));
         }
         self.doubts().into_iter().for_each(|it| document.text(it));
-        let price = self.utility_price.map(|it| {
+        let price = self.utility_price.map(|average| {
             tr!(
                 "The utility's average price was {} CNY/kWh.",
-                shown::average(it)
+                shown::average(average)
             )
         });
         document.notes(self.statement().into_iter().chain(price));
@@ -459,7 +459,9 @@ pub fn markup_sheet(markup: &Markup, overcharge: Option<&Overcharge>) -> Sheet {
             .flat_map(|it| &it.tenants)
             .find(|it| it.participant == tenant.participant);
         let amounts = [own.and_then(|it| it.allowed), own.and_then(|it| it.excess)];
-        row.extend(amounts.map(|it| it.map_or(Cell::text(""), |it| Cell::yuan(it.0.into()))));
+        row.extend(
+            amounts.map(|amount| amount.map_or(Cell::text(""), |it| Cell::yuan(it.0.into()))),
+        );
     }
     sheet
 }

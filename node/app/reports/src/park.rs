@@ -155,7 +155,7 @@ impl Totals {
             grid: self.grid.filter(|_| grid),
             green: self
                 .green
-                .filter(|it| *it == 0 || solar && is_safe(|it| it.energy[6])),
+                .filter(|energy| *energy == 0 || solar && is_safe(|it| it.energy[6])),
             is_green_sensitive: !green,
             ..restrict(tenants, is_safe(|it| it.sold))
         };

@@ -136,10 +136,10 @@ impl Payment {
             let named = reference
                 .strip_prefix(REVERSAL)
                 .and_then(|leaf| leaf.parse().ok());
-            let original = all.iter_mut().find(|it| {
-                Some(it.leaf) == named
-                    && it.is_effective()
-                    && it.amount.checked_neg() == Some(one.amount)
+            let original = all.iter_mut().find(|payment| {
+                Some(payment.leaf) == named
+                    && payment.is_effective()
+                    && payment.amount.checked_neg() == Some(one.amount)
             });
             let reverses = original.map(|original| {
                 original.reversed = true;

@@ -151,10 +151,10 @@ impl Receivables {
 
     /// One row for each customer.
     pub fn sheet(&self) -> Sheet {
-        let row = |it: &Receivable| {
-            [Cell::text(&it.name)]
+        let row = |tenant: &Receivable| {
+            [Cell::text(&tenant.name)]
                 .into_iter()
-                .chain(it.amounts().map(Cell::yuan))
+                .chain(tenant.amounts().map(Cell::yuan))
                 .collect()
         };
         Sheet {

@@ -274,12 +274,12 @@ impl<'a> ReconciliationReport<'a> {
     /// One sentence for each open dispute.
     pub fn disputes(&self) -> Vec<String> {
         let all = self.month.open_disputes.iter();
-        all.map(|it| {
+        all.map(|dispute| {
             tr!(
                 "{0} disputes {1}: {2}",
-                self.name(it.participant),
-                it.month,
-                it.reason
+                self.name(dispute.participant),
+                dispute.month,
+                dispute.reason
             )
         })
         .collect()
@@ -344,14 +344,14 @@ impl<'a> ReconciliationReport<'a> {
                 format!("{} {}", self.failure(check), self.explanation(check)),
             )
         });
-        let bills = self.month.failed_bills().map(|it| {
+        let bills = self.month.failed_bills().map(|bill| {
             (
                 tr!(
                     "Failed: {0} ({1})",
                     tr!("bill against its lease"),
                     BillCheck::CODE
                 ),
-                self.bill_failure(it),
+                self.bill_failure(bill),
             )
         });
         let failures = bills.chain(failures);

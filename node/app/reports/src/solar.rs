@@ -79,9 +79,13 @@ impl PeriodGreen {
                 .filter_map(|it| it.underpaid)
                 .map(|it| i128::from(it.0))
                 .sum(),
-            underpaid_unknown: select(|it| {
-                let has_export = it.energy.exported != Some(WattHours::ZERO);
-                has_export && it.solar.as_ref().is_some_and(|it| it.underpaid.is_none())
+            underpaid_unknown: select(|plant| {
+                let has_export = plant.energy.exported != Some(WattHours::ZERO);
+                has_export
+                    && plant
+                        .solar
+                        .as_ref()
+                        .is_some_and(|it| it.underpaid.is_none())
             }),
             has_unrated_plant: accounts()
                 .flat_map(|it| &it.plants)
@@ -113,12 +117,12 @@ impl PeriodGreen {
 
     /// One sentence for each emission factor, with its source.
     pub fn factor_texts(&self) -> impl Iterator<Item = String> {
-        self.factors.iter().map(|it| {
+        self.factors.iter().map(|factor| {
             tr!(
                 "The emission factor is {0} ({1}, {2}).",
-                shown::emission_factor(it.milligrams_per_kwh.into()),
-                translated(&it.name),
-                it.source
+                shown::emission_factor(factor.milligrams_per_kwh.into()),
+                translated(&factor.name),
+                factor.source
             )
         })
     }
@@ -315,11 +319,11 @@ pub fn add_account(document: &mut Document, month: &Reconciliation, names: Names
         notes.push(tr!(
             "Energy used elsewhere in the park includes line losses. ≈ marks an estimate."
         ));
-        notes.extend(account.plants.iter().filter_map(|it| {
-            let price = shown::price(it.feed_in?);
+        notes.extend(account.plants.iter().filter_map(|plant| {
+            let price = shown::price(plant.feed_in?);
             Some(tr!(
                 "{0} has its own feed-in price of {1} CNY/kWh.",
-                plant_name(it, account, names),
+                plant_name(plant, account, names),
                 price
             ))
         }));

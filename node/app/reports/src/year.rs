@@ -192,7 +192,7 @@ impl Year {
     /// `None` without any consumption.
     pub fn zero_carbon_gap(&self) -> Option<ZeroCarbonGap> {
         let used = self
-            .energy(|it| it.green.map(|it| it.used.0.into()))
+            .energy(|month| month.green.map(|it| it.used.0.into()))
             .value()?;
         let green = self.energy(YearMonth::solar_used).value()?;
         ZeroCarbonGap::new(used, green, self.purchases.counted())
@@ -201,27 +201,27 @@ impl Year {
     /// One row for each month. An empty cell is unknown.
     pub fn sheet(&self) -> Sheet {
         let money = |it: Option<i128>| it.map_or(Cell::text(""), Cell::yuan);
-        let basis = |it: Observed<i128>| match it {
+        let basis = |figure: Observed<i128>| match figure {
             Observed::Measured(_) => tr!("measured"),
             Observed::Estimated(_) => tr!("estimated"),
             _ => tr!("unknown"),
         };
-        let row = |it: &YearMonth| {
+        let row = |month: &YearMonth| {
             vec![
-                Cell::text(it.month),
-                money(it.billed),
-                money(it.utility),
-                money(it.margin.filter(|_| !it.lacks_export_payment)),
-                Cell::optional(it.used().value(), 3),
-                Cell::optional(it.generated().value(), 3),
-                Cell::optional(it.solar_used().value(), 3),
-                Cell::Text(basis(it.solar_used())),
-                Cell::optional(it.co2_ug.value().map(|it| it / 1_000_000), 3),
-                Cell::Text(basis(it.co2_ug)),
-                money(it.sellers),
-                Cell::optional(it.figures.imported.value(), 3),
-                Cell::optional(it.exported().value(), 3),
-                Cell::optional(it.figures.green_share_bp().value(), 2),
+                Cell::text(month.month),
+                money(month.billed),
+                money(month.utility),
+                money(month.margin.filter(|_| !month.lacks_export_payment)),
+                Cell::optional(month.used().value(), 3),
+                Cell::optional(month.generated().value(), 3),
+                Cell::optional(month.solar_used().value(), 3),
+                Cell::Text(basis(month.solar_used())),
+                Cell::optional(month.co2_ug.value().map(|it| it / 1_000_000), 3),
+                Cell::Text(basis(month.co2_ug)),
+                money(month.sellers),
+                Cell::optional(month.figures.imported.value(), 3),
+                Cell::optional(month.exported().value(), 3),
+                Cell::optional(month.figures.green_share_bp().value(), 2),
             ]
         };
 

@@ -67,10 +67,10 @@ impl OrderBooks {
             merged.log = book.log;
             let is_midnight =
                 LocalQuarter::of(book.interval, utc_offset_minutes).quarter_of_day == 0;
-            let is_continued = |it: &&mut BookPeriod| {
+            let is_continued = |range: &&mut BookPeriod| {
                 !is_midnight
-                    && it.last.next() == book.interval
-                    && (&it.bids, &it.offers) == (&book.bids, &book.offers)
+                    && range.last.next() == book.interval
+                    && (&range.bids, &range.offers) == (&book.bids, &book.offers)
             };
 
             if let Some(period) = merged.periods.last_mut().filter(is_continued) {

@@ -226,12 +226,12 @@ impl State {
         let now = Instant::now();
         let json = record::parse(&message.payload);
         let records = record::records(&json, topics, source.zone_s);
-        let has_total = |it: &Record<'_>| {
-            !it.is_valid
+        let has_total = |reading: &Record<'_>| {
+            !reading.is_valid
                 || topics
                     .total
                     .values()
-                    .any(|at| record::find(it.values, &at.path).is_some())
+                    .any(|at| record::find(reading.values, &at.path).is_some())
         };
         self.other_fields = (json.is_object() && !records.iter().any(has_total))
             .then(|| record::paths(records.first().map_or(&json, |it| it.values)).join(", "));

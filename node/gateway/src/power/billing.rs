@@ -87,9 +87,9 @@ impl CounterCheck {
     pub(crate) fn observe(&mut self, sample: &Sample) -> Option<Timestamp> {
         let now = sample.at;
         let fresh = Window::new(sample.at, sample.total_wh, sample.watts);
-        let is_current = |it: &Window| {
-            (it.until..=it.until.plus_millis(GAP_MAX_MS)).contains(&now)
-                && it.start_wh <= sample.total_wh
+        let is_current = |span: &Window| {
+            (span.until..=span.until.plus_millis(GAP_MAX_MS)).contains(&now)
+                && span.start_wh <= sample.total_wh
         };
         if self.peak.is_none_or(|(at, watts)| {
             watts <= sample.watts || now.0.abs_diff(at.0) > PEAK_MEMORY_MS
@@ -202,9 +202,9 @@ impl CounterCheck {
     }
 
     fn has_missed(&self, watt_hours: f64, length_ms: u64) -> bool {
-        self.standstill.is_some_and(|it| {
-            it.length_ms() >= length_ms.max(self.usual_pause_ms() * 3 / 2)
-                && it.energy_at(it.low_w) > watt_hours
+        self.standstill.is_some_and(|standstill| {
+            standstill.length_ms() >= length_ms.max(self.usual_pause_ms() * 3 / 2)
+                && standstill.energy_at(standstill.low_w) > watt_hours
         })
     }
 

@@ -45,9 +45,9 @@ impl Pace {
     pub(crate) fn observe(&mut self, sample: &Sample) -> bool {
         let now = sample.at;
         let fresh = Window::new(now, sample.total_wh, sample.watts);
-        let current = self.window.filter(|it| {
-            (it.until..=it.until.plus_millis(GAP_MAX_MS)).contains(&now)
-                && it.start_wh <= sample.total_wh
+        let current = self.window.filter(|span| {
+            (span.until..=span.until.plus_millis(GAP_MAX_MS)).contains(&now)
+                && span.start_wh <= sample.total_wh
         });
         self.has_moved &= current.is_some();
         let mut window = current.unwrap_or(fresh);
@@ -60,10 +60,10 @@ impl Pace {
         let before = self.step;
         self.step = match self.slow_pause_ms(&window, sample) {
             Some(pause_ms) => Some(self.slow_step(now, pause_ms)),
-            None => before.map(|it| SlowStep {
-                until: it.until.min(boundary(now)),
+            None => before.map(|step| SlowStep {
+                until: step.until.min(boundary(now)),
                 is_latest_move: false,
-                ..it
+                ..step
             }),
         };
         self.window = Some(fresh);

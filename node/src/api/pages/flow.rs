@@ -427,8 +427,9 @@ mod tests {
 
     #[test]
     fn a_silent_meter_is_unknown_unless_the_main_meter_gives_it() {
-        let figures =
-            |it: ParkTotals| [it.solar, it.grid, it.used, it.shared].map(|it| Some(it?.0));
+        let figures = |flows: ParkTotals| {
+            [flows.solar, flows.grid, flows.used, flows.shared].map(|it| Some(it?.0))
+        };
 
         // The hall uses 230, so it takes what the mill leaves of the roof's 80.
         let energy = with_silent_hall(&[MeterKind::Load], Some(200));

@@ -291,8 +291,8 @@ async fn waiting_list(context: OfficeContext) -> Page {
 
             let reopen =
                 |it: &_| task::check_request(it, context.park(), &mut context.records()).form;
-            let countersign = |it: &PendingNote| {
-                let plan = Plan::of(note::countersignatures(&[it.event]));
+            let countersign = |waiting: &PendingNote| {
+                let plan = Plan::of(note::countersignatures(&[waiting.event]));
                 let is_permitted = plan.actions.iter().all(|it| context.permits(it));
                 let review =
                     || wattle_office::review::review(plan, context.park(), &context.records());

@@ -113,21 +113,25 @@ async fn settled(
         let settled = indexed(cleared.intervals())?
             .into_iter()
             .filter(|it| it.settled);
-        let totals = settled.map(|it| {
+        let totals = settled.map(|summary| {
             // Each point's contract deliveries and settlement line directly precede the summary.
-            let leaves = Vec::from_iter(it.leaf.saturating_sub(2 * holders.len() as u64)..=it.leaf);
+            let leaves = Vec::from_iter(
+                summary.leaf.saturating_sub(2 * holders.len() as u64)..=summary.leaf,
+            );
             let facts = log.facts(&leaves)?;
             let points = facts
                 .iter()
                 .filter_map(|(_, fact)| match Booking::of(fact) {
-                    Booking::Point(run) if !run.is_adjustment && run.interval == it.interval => {
+                    Booking::Point(run)
+                        if !run.is_adjustment && run.interval == summary.interval =>
+                    {
                         Some((*located.get(&run.point)?, Flows::settled(run.line)))
                     }
                     _ => None,
                 });
             Ok((
-                it.interval,
-                Totals::of(&it, &facts, &holders),
+                summary.interval,
+                Totals::of(&summary, &facts, &holders),
                 points.collect(),
             ))
         });

@@ -115,7 +115,7 @@ impl Simulation {
             .leaves()
             .iter()
             .rev()
-            .filter_map(|it| match Entry::decode(it) {
+            .filter_map(|leaf| match Entry::decode(leaf) {
                 Ok(Entry::Voters { voters, .. }) => Some(voters),
                 _ => None,
             });

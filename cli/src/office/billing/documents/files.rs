@@ -151,10 +151,10 @@ pub(super) fn write(
         .unwrap_or(park.today().month());
     let closed = months.iter().find(|it| it.month == month);
     // A month that closed while the accounts were being fetched would be incomplete.
-    let closed = closed.filter(|it| {
+    let closed = closed.filter(|close| {
         customers
             .iter()
-            .all(|one| it.leaf < one.invoices.log.committed)
+            .all(|one| close.leaf < one.invoices.log.committed)
     });
     if closed.is_none() && with_bills {
         return Err(Failure::new(

@@ -403,7 +403,7 @@ fn show_usage<'a>(
     ]);
     for (meter, preview) in previews {
         let [usage, previous] = [preview.usage, preview.previous]
-            .map(|it| it.map_or_else(|| "-".to_owned(), |it| it.text()));
+            .map(|energy| energy.map_or_else(|| "-".to_owned(), |it| it.text()));
         let kind = kinds
             .get(&meter)
             .copied()

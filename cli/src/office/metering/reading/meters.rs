@@ -29,10 +29,10 @@ pub(super) fn keep_generation(
     }
     let others = file.series.extract_if(.., |it| !is_plant(it));
     others
-        .map(|it| {
+        .map(|other| {
             tr!(
                 "{0}: ignored (meter {1} measures generation)",
-                it.shown_title(),
+                other.shown_title(),
                 meter.id
             )
         })

@@ -413,11 +413,11 @@ impl Setup<'_> {
         }
 
         let recovery = status()?.recovery;
-        Ok(recovery.and_then(|it| {
+        Ok(recovery.and_then(|recovery| {
             Some(RestoreSummary {
-                id: it.restores.last()?.id,
+                id: recovery.restores.last()?.id,
                 until_ms,
-                is_finished: !it.pending,
+                is_finished: !recovery.pending,
             })
         }))
     }

@@ -70,8 +70,8 @@ impl Changes {
         let since = list
             .kept_since
             .filter(|_| !calculated.overwritten.is_empty());
-        plan.notes.extend(since.map(|it| {
-            let time = wattle_checks::billing::time_argument(it, park.offset());
+        plan.notes.extend(since.map(|start| {
+            let time = wattle_checks::billing::time_argument(start, park.offset());
             tr!(
                 "closed months keep the old ratios and terms. To correct them too, import the \
                  changed rows with --from {} --replace=all",

@@ -100,7 +100,7 @@ impl HandReadings {
 fn change(args: &StartArgs, park: &Park<'_>) -> RuleChange {
     let mut change = RuleChange::default();
     change.day = args.reading_day;
-    change.pool = args.hand_read_pool.map(|it| match it {
+    change.pool = args.hand_read_pool.map(|switch| match switch {
         Switch::On => HandReadPool::Bounded,
         Switch::Off => HandReadPool::Excluded,
     });

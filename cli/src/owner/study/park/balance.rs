@@ -234,11 +234,11 @@ pub(super) fn connections<'a>(all: &'a [Series]) -> Vec<(&'a Series, bool)> {
         .iter()
         .filter(|it| it.kind == Some(Generation) && !at(it).any(consumes));
     let plants = Vec::from_iter(plants);
-    let exports = all.iter().filter(|it| {
+    let exports = all.iter().filter(|meter| {
         !plants.is_empty()
-            && it.kind == Some(Export)
-            && at(it).any(consumes)
-            && at(it).all(|own| own.kind != Some(Generation))
+            && meter.kind == Some(Export)
+            && at(meter).any(consumes)
+            && at(meter).all(|own| own.kind != Some(Generation))
     });
     let is_main = |export: &Series| {
         let generated = sum(plants.iter().map(|it| (*it, 1)));

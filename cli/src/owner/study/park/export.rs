@@ -138,7 +138,8 @@ impl<'a> Curves<'a> {
 
         let mut meters = Vec::new();
         for (kind, sign, flow) in flows.into_iter().chain(discharge) {
-            let value = |it: &Option<Energy>| it.as_ref().map_or(0, |it| (sign * flow(it)).max(0));
+            let value =
+                |energy: &Option<Energy>| energy.as_ref().map_or(0, |it| (sign * flow(it)).max(0));
             let values = Vec::from_iter(energies.iter().map(value));
             if values.iter().all(|it| *it == 0) {
                 continue;
@@ -147,7 +148,7 @@ impl<'a> Curves<'a> {
             let curve = if is_curve {
                 let is_measured = energies
                     .iter()
-                    .map(|it| it.is_some_and(|it| it.is_measured));
+                    .map(|energy| energy.is_some_and(|it| it.is_measured));
                 Curve::Intervals(values.into(), is_measured.collect())
             } else {
                 self.totals(kind, |month| {
@@ -170,10 +171,10 @@ impl<'a> Curves<'a> {
         let registry = &self.recorded.ledger.state().registry;
         let meters = registry.meters().iter().map(|(_, meter)| meter);
         let mut batteries = meters.filter(|it| matches!(it.kind, Charge | Discharge));
-        batteries.any(|it| {
+        batteries.any(|battery| {
             registry
                 .tenancy()
-                .points_of(it)
+                .points_of(battery)
                 .iter()
                 .any(|(_, point)| *point == id)
         })

@@ -130,10 +130,10 @@ fn is_one_site(groups: &[Vec<&Source>], options: &ReadOptions) -> bool {
         BTreeSet::from_iter(all.map(kind_of))
     };
     let kinds = Vec::from_iter(groups.iter().map(kinds));
-    let is_half = |it: &BTreeSet<MeterKind>| {
-        it.contains(&MeterKind::Export)
-            && !it.contains(&MeterKind::Load)
-            && !it.contains(&MeterKind::Import)
+    let is_half = |kinds: &BTreeSet<MeterKind>| {
+        kinds.contains(&MeterKind::Export)
+            && !kinds.contains(&MeterKind::Load)
+            && !kinds.contains(&MeterKind::Import)
     };
     let mut all = groups.iter().flatten();
     let is_placed = all.any(|source| options.placements.iter().any(|it| it.0 == source.stem()));

@@ -33,9 +33,9 @@ pub(super) fn suspects(
     }
     // Totals cannot show that one meter follows the others, and a plant blurs their sum.
     let used: i64 = points.iter().map(|it| it.consumption(count)).sum();
-    let is_large_connection = |it: &&usize| {
-        let own = points[**it].consumption(count);
-        points[**it].has_two_way_totals() && own < used && 3 * own > used
+    let is_large_connection = |index: &&usize| {
+        let own = points[**index].consumption(count);
+        points[**index].has_two_way_totals() && own < used && 3 * own > used
     };
     if let Some(place) = largest
         .iter()

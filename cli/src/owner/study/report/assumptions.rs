@@ -129,11 +129,11 @@ pub(super) fn add_basis(document: &mut Document, study: &Study) {
         f64::from(study.locality.carbon_mg_per_kwh) / 1e6
     );
     let investment = study.investment.as_ref().map(|it| &it.investment);
-    let efficiency = investment.and_then(|it| it.battery).map(|it| {
+    let efficiency = investment.and_then(|it| it.battery).map(|battery| {
         tr!(
             "The battery's round-trip efficiency is {0}, and {1} kWh of it are usable (--usable).",
-            rate(it.efficiency_bp.into()),
-            kilo(it.usable_energy().0)
+            rate(battery.efficiency_bp.into()),
+            kilo(battery.usable_energy().0)
         )
     });
     let sentences = investment

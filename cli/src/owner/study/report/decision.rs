@@ -176,8 +176,9 @@ fn table(returns: Returns) -> Table {
     row(tr!("Net present value, CNY"), |it| {
         signed(it.net_present_value)
     });
-    row(tr!("Rate of return"), |it| {
-        it.rate_of_return_bp
+    row(tr!("Rate of return"), |appraisal| {
+        appraisal
+            .rate_of_return_bp
             .map_or("–".to_owned(), |bp| shown::decimal(bp, 100, 1) + "%")
     });
     table
@@ -201,11 +202,11 @@ fn effects(appraisal: &Appraisal) -> Vec<(String, String)> {
         )),
         (demand != 0).then(|| (tr!("Annual demand savings"), money(demand))),
         Some((tr!("Annual upkeep"), money(upkeep))),
-        used.map(|it| {
+        used.map(|share| {
             (
                 tr!(
                     "Annual output, {}% used in the park",
-                    shown::decimal(it, 100, 0)
+                    shown::decimal(share, 100, 0)
                 ),
                 tr!("{} kWh", kilo(generated)),
             )
@@ -243,10 +244,10 @@ pub(super) fn backup(backup: Option<Backup>) -> String {
                 load,
                 hours(full)
             )),
-            backup.minutes_at_mean_charge.map(|it| {
+            backup.minutes_at_mean_charge.map(|minutes| {
                 tr!(
                     "It keeps no reserve here, and its average charge lasts {} hours.",
-                    hours(it)
+                    hours(minutes)
                 )
             }),
         ],

@@ -61,11 +61,11 @@ pub(super) fn equipment(investment: &Investment) -> String {
     let solar = investment
         .solar
         .map(|it| tr!("{} kW of solar", kilo(it.power_w)));
-    let battery = investment.battery.map(|it| {
+    let battery = investment.battery.map(|battery| {
         tr!(
             "a battery of {0} kWh and {1} kW",
-            kilo(it.capacity.0),
-            kilo(it.power_w)
+            kilo(battery.capacity.0),
+            kilo(battery.power_w)
         )
     });
     let parts = solar.into_iter().chain(battery);

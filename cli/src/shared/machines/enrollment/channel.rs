@@ -63,8 +63,9 @@ impl Identity {
         let key = PrivatePkcs8KeyDer::from(self.key.clone());
         let config = ServerConfig::builder_with_provider(provider())
             .with_protocol_versions(&[&rustls::version::TLS13])
-            .and_then(|it| {
-                it.with_no_client_auth()
+            .and_then(|builder| {
+                builder
+                    .with_no_client_auth()
                     .with_single_cert(vec![self.certificate.clone().into()], key.into())
             });
         Ok(Arc::new(config.map_err(io::Error::other)?))

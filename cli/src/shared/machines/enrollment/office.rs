@@ -126,11 +126,11 @@ impl<'a> Office<'a> {
     }
 
     pub(crate) fn addresses(&self) -> Vec<NodeAddress> {
-        let address = |it: &Application| {
+        let address = |machine: &Application| {
             NodeAddress::new(
-                it.record.node.id,
-                Some(it.api.clone()),
-                Some(it.p2p.clone()),
+                machine.record.node.id,
+                Some(machine.api.clone()),
+                Some(machine.p2p.clone()),
             )
         };
         self.applications.iter().map(address).collect()
@@ -251,8 +251,8 @@ impl<'a> Office<'a> {
 
     /// Until the new nodes have heard from each other, they reject the events of later editions.
     fn await_links(&self) -> Result<(), Failure> {
-        let unheard = |it: &Application| {
-            let list = addresses::client_of(&it.api, self.settings)
+        let unheard = |machine: &Application| {
+            let list = addresses::client_of(&machine.api, self.settings)
                 .ok()?
                 .addresses()
                 .ok()?;
@@ -262,7 +262,7 @@ impl<'a> Office<'a> {
                 .find(|other| list.unheard.contains(&other.record.node.id))?;
             Some(tr!(
                 "node {0} cannot reach {1}",
-                it.record.node.id,
+                machine.record.node.id,
                 printable(&other.p2p)
             ))
         };

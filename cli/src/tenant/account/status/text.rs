@@ -167,10 +167,10 @@ fn open_items(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Vec<
         .points
         .iter()
         .filter(|it| overview.has_market && !it.enrolled && it.scheduled.is_none());
-    let mut lines = Vec::from_iter(outside.map(|it| {
+    let mut lines = Vec::from_iter(outside.map(|point| {
         tr!(
             "Pool         point {0} does not trade: wattle pool set --enroll --point {0}",
-            it.point.id.0
+            point.point.id.0
         )
     }));
     if overview.open_orders > 0 {

@@ -196,11 +196,11 @@ impl Green {
             table.row([figure.title(), figure.text(), figure.requirement(), result]);
         }
         document.table(table);
-        document.notes(self.metered_export.map(|it| {
+        document.notes(self.metered_export.map(|export| {
             tr!(
                 "The green energy is the generation less the exports of {} kWh that the grid \
                  connection gives, and not what the points' hours would give.",
-                shown::kwh(it)
+                shown::kwh(export)
             )
         }));
         document.heading(tr!("Physically allocated green share"));

@@ -140,7 +140,7 @@ impl AccountMonth {
     pub(super) fn period(&self) -> Option<IntervalRange> {
         self.meters
             .iter()
-            .map(|it| it.period)
+            .map(|row| row.period)
             .reduce(IntervalRange::span)
     }
 
@@ -149,8 +149,8 @@ impl AccountMonth {
         let own = self
             .meters
             .iter()
-            .filter(|it| it.kind == kind && !it.is_deducted);
-        own.map(|it| i128::from(it.energy.0)).sum()
+            .filter(|row| row.kind == kind && !row.is_deducted);
+        own.map(|row| i128::from(row.energy.0)).sum()
     }
 
     /// Whether the participant has plants, and no meter for purchases.
@@ -165,7 +165,7 @@ impl AccountMonth {
 
     /// The net import of the participant's points.
     pub(super) fn net_use(&self) -> i128 {
-        self.signed_meters().map(|it| it.1).sum()
+        self.signed_meters().map(|signed| signed.1).sum()
     }
 
     /// What each meter adds to the net use of its point.
@@ -174,20 +174,20 @@ impl AccountMonth {
         let connections = self
             .meters
             .iter()
-            .filter(|it| is_connection(it.kind) && !it.is_deducted);
-        let connected: BTreeSet<PointId> = connections.map(|it| it.point).collect();
-        let signed = move |it: &BilledPeriod| {
-            let energy = i128::from(it.energy.0) * if it.kind.is_credit() { -1 } else { 1 };
-            if it.is_deducted {
+            .filter(|row| is_connection(row.kind) && !row.is_deducted);
+        let connected: BTreeSet<PointId> = connections.map(|row| row.point).collect();
+        let signed = move |row: &BilledPeriod| {
+            let energy = i128::from(row.energy.0) * if row.kind.is_credit() { -1 } else { 1 };
+            if row.is_deducted {
                 -energy
-            } else if connected.contains(&it.point) && !is_connection(it.kind) {
+            } else if connected.contains(&row.point) && !is_connection(row.kind) {
                 // A connection meter already includes the meters behind it.
                 0
             } else {
                 energy
             }
         };
-        self.meters.iter().map(move |it| (it.point, signed(it)))
+        self.meters.iter().map(move |row| (row.point, signed(row)))
     }
 
     /// Consumption, excluding battery charging.
@@ -201,7 +201,7 @@ impl AccountMonth {
 pub fn net_use_by_point(meters: &[BilledMeter]) -> BTreeMap<PointId, WattHours> {
     let mut account = AccountMonth::default();
     let mut sums = BTreeMap::<_, i128>::new();
-    meters.iter().for_each(|it| account.add_meter(it));
+    meters.iter().for_each(|row| account.add_meter(row));
     for (point, energy) in account.signed_meters() {
         *sums.entry(point).or_default() += energy;
     }

@@ -23,7 +23,7 @@ impl BillInputs {
             Booking::Meter(row) if row.estimated > 0 && !row.is_read_at_ends() => {
                 let reads = row.opening.iter().chain(&row.closing);
                 let own = self.readings.entry((row.meter, row.month)).or_default();
-                own.extend(reads.map(|it| it.interval.next()));
+                own.extend(reads.map(|read| read.interval.next()));
             }
             Booking::Bill(bill) => {
                 let own = self.energies.entry((participant, bill.month)).or_default();

@@ -128,7 +128,7 @@ impl Derivation {
             Action::Backdate { .. } => {
                 return action
                     .backdated()
-                    .map_or(Effect::Stated, |it| self.read(&it));
+                    .map_or(Effect::Stated, |inner| self.read(&inner));
             }
             Action::SetBillingTerms { from, terms } => return self.set_terms(*from, *terms),
             Action::SetTariff {
@@ -166,7 +166,7 @@ impl Derivation {
         match action {
             Action::Register(items) => items
                 .iter()
-                .for_each(|it| self.read_input(&it.clone().into())),
+                .for_each(|item| self.read_input(&item.clone().into())),
             Action::RegisterPoint(point) => {
                 self.users.entry(point.tariff).or_default().insert(point.id);
             }
@@ -228,7 +228,8 @@ impl Derivation {
     ) -> bool {
         let is_main = |id| !self.points.contains_key(id) && !billed.contains(id);
         let mut main = self.setups.iter().filter(|(id, _)| is_main(*id));
-        self.is_partial || main.any(|(_, all)| in_force(all, at).is_some_and(|it| it.periodic))
+        self.is_partial
+            || main.any(|(_, all)| in_force(all, at).is_some_and(|setup| setup.periodic))
     }
 
     /// A month's charges for purchases in nano-yuan, and their energy, once its bill is recorded.
@@ -280,7 +281,8 @@ impl Derivation {
 
     fn set_prices(&mut self, tariff: TariffId, from: DeliveryInterval, prices: Prices) -> bool {
         let average = self.average_price(tariff, LocalMonth::of(from, EASTERNMOST_OFFSET));
-        let is_average = average.is_some_and(|it| prices == Prices::Seasonal(Tariff::uniform(it)));
+        let is_average =
+            average.is_some_and(|price| prices == Prices::Seasonal(Tariff::uniform(price)));
 
         let versions = self.tariffs.entry(tariff).or_default();
         let is_same = in_force(versions, from) == Some(&prices);
@@ -297,7 +299,9 @@ impl Derivation {
         if formula.is_energy_only {
             let stated = self.energy_charges.get(&month);
             charges = stated
-                .filter(|it| it.amount == bill.amount && it.charges <= charges)?
+                .filter(|statement| {
+                    statement.amount == bill.amount && statement.charges <= charges
+                })?
                 .charges;
         }
         formula.applied(month, bill, charges).price()
@@ -333,7 +337,7 @@ impl Derivation {
                     ..*old
                 } == new
         });
-        let rule = self.sharing_rules.iter().rfind(|it| it.from <= month);
+        let rule = self.sharing_rules.iter().rfind(|rule| rule.from <= month);
         let Some((old, rule)) = old.zip(rule) else {
             return Effect::Stated;
         };
@@ -370,13 +374,13 @@ impl Derivation {
         let own = self
             .users
             .iter()
-            .filter(|(_, users)| point.is_none_or(|it| users.contains(it)));
+            .filter(|(_, users)| point.is_none_or(|id| users.contains(id)));
         let mut prices = own.filter_map(|(id, _)| in_force(self.tariffs.get(id)?, *from));
         let month = LocalMonth::of(*from, EASTERNMOST_OFFSET);
         old.is_some_and(|old| {
             (old.parent, old.periodic, &old.profile) == (new.parent, new.periodic, &new.profile)
                 && (old.windows == new.windows
-                    || !new.windows.is_empty() && prices.any(|it| it.has_hours_of(new, month)))
+                    || !new.windows.is_empty() && prices.any(|set| set.has_hours_of(new, month)))
         })
     }
 
@@ -387,7 +391,7 @@ impl Derivation {
         let (removed, kept): (Vec<_>, Vec<_>) = known
             .iter()
             .copied()
-            .partition(|it| (revision.first..=revision.last).contains(&it.interval));
+            .partition(|read| (revision.first..=revision.last).contains(&read.interval));
         *known = kept;
         self.keep_reads(revision.meter, &revision.reads);
 
@@ -404,10 +408,14 @@ impl Derivation {
         };
 
         // The ledger's fact shows whether a signed reading was this meter's.
-        let mut signed = self.reads.range(FIRST_PLACEHOLDER..).flat_map(|it| it.1);
+        let mut signed = self
+            .reads
+            .range(FIRST_PLACEHOLDER..)
+            .flat_map(|entry| entry.1);
         match &removed[..] {
-            [] => signed
-                .any(|it| (revision.first..=revision.last).contains(&it.interval) && is_kept(it)),
+            [] => signed.any(|read| {
+                (revision.first..=revision.last).contains(&read.interval) && is_kept(read)
+            }),
             [old] => is_kept(old),
             _ => false,
         }

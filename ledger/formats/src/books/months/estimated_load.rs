@@ -72,7 +72,7 @@ impl EstimatedLoad {
         if is_estimated {
             *sum = sum.saturating_sub(run.line.net.0);
             own.estimated |= bit;
-            let may_supply = run.substituted.iter().any(|it| it.is_credit());
+            let may_supply = run.substituted.iter().any(|kind| kind.is_credit());
             if may_supply || run.line.net.0 > 0 || run.line.green.total() > 0 {
                 own.supplying |= bit;
             }
@@ -82,7 +82,11 @@ impl EstimatedLoad {
     /// Forgets the days that are long past.
     pub(super) fn settle(&mut self, at: DeliveryInterval) {
         let oldest = (at.0 / DAY).saturating_sub(OPEN_DAYS_MAX);
-        while let Some(day) = self.days.first_entry().filter(|it| *it.key() < oldest) {
+        while let Some(day) = self
+            .days
+            .first_entry()
+            .filter(|entry| *entry.key() < oldest)
+        {
             self.since = DeliveryInterval((day.remove_entry().0 + 1) * DAY);
         }
     }
@@ -94,7 +98,7 @@ impl EstimatedLoad {
         };
         let quarter = at.0 % DAY;
         let mut points = day.points.values();
-        let is_bounded = points.all(|it| it.supplying & (1 << quarter) == 0);
+        let is_bounded = points.all(|point| point.supplying & (1 << quarter) == 0);
         is_bounded.then_some(day.net_import[quarter as usize])
     }
 }
@@ -104,11 +108,12 @@ impl Books {
     pub(super) fn close_estimated_load(&mut self, month: LocalMonth, period: IntervalRange) {
         let load = &self.estimated_load;
         let curve = Vec::from_iter(self.history.curve(period).zip(period.intervals()));
-        let is_known = load.since <= period.first && curve.iter().any(|it| it.0.is_some());
+        let is_known =
+            load.since <= period.first && curve.iter().any(|quarter| quarter.0.is_some());
         // An interval without any point has no settlement.
         let is_covered = |(net, at): &(Option<WattHours>, DeliveryInterval)| {
             load.at(*at)
-                .is_some_and(|it| net.unwrap_or_default().0 >= it)
+                .is_some_and(|energy| net.unwrap_or_default().0 >= energy)
         };
         let is_ruled_out = is_known && curve.iter().all(is_covered);
 

@@ -17,7 +17,9 @@ impl Books {
             let price = line.price;
             let is_new = self.demand_line(month) != Some(&line);
             // A demand line that repeats the bill's lines was listed with them.
-            let repeated = self.utility_lines(month).and_then(|it| it.demand_line());
+            let repeated = self
+                .utility_lines(month)
+                .and_then(|lines| lines.demand_line());
             if is_new && self.closes.contains_key(&month) && repeated.as_ref() != Some(&line) {
                 self.history.listed.push(ListedChange::DemandLine {
                     month,
@@ -50,9 +52,9 @@ impl Books {
     pub(super) fn demand_line_at_approval(&self, month: LocalMonth) -> Option<&DemandLine> {
         let latest = self.utility_lines(month);
         let late = latest.filter(|_| latest != self.utility.approved(month));
-        let repeated = late.and_then(|it| it.demand_line());
+        let repeated = late.and_then(|lines| lines.demand_line());
         self.demand_line(month)
-            .filter(|it| Some(*it) != repeated.as_ref())
+            .filter(|line| Some(*line) != repeated.as_ref())
     }
 
     /// The band totals to which a month's load curve is scaled, in the form of a demand line. Lines
@@ -64,15 +66,17 @@ impl Books {
             line
         });
         let all = [self.demand_line_at_approval(month).cloned(), approved];
-        all.into_iter().flatten().find(|it| it.bands.is_some())
+        all.into_iter()
+            .flatten()
+            .find(|demand| demand.bands.is_some())
     }
 
     /// The utility's hours in the latest lines of a month and in the approved ones, if they have
     /// prices.
     pub fn priced_windows(&self, month: LocalMonth) -> Vec<&[BandWindow]> {
         let all = [self.utility_lines(month), self.utility.approved(month)];
-        let priced = all.into_iter().flatten().filter(|it| it.has_prices());
-        let mut windows = Vec::from_iter(priced.map(|it| it.windows.as_slice()));
+        let priced = all.into_iter().flatten().filter(|lines| lines.has_prices());
+        let mut windows = Vec::from_iter(priced.map(|lines| lines.windows.as_slice()));
         windows.dedup();
         windows
     }
@@ -89,21 +93,24 @@ impl Books {
         let close = self
             .closes
             .get(&LocalMonth::of(range.first, utc_offset_minutes));
-        let close = close.filter(|it| range.span(it.sums.range()) == range);
+        let close = close.filter(|closed| range.span(closed.sums.range()) == range);
         // The ledger sums no import meters to zero.
-        let metered = close.and_then(|it| Some(it.sums.main_meter?.0));
+        let metered = close.and_then(|closed| Some(closed.sums.main_meter?.0));
         let metered = metered.filter(|imported| imported.0 > 0);
-        let billed = close.and_then(|it| Some(it.utility_bill.as_ref()?.imported));
-        let is_shifted = close.is_some_and(|it| self.is_main_meter_shifted(&it.sums));
+        let billed = close.and_then(|closed| Some(closed.utility_bill.as_ref()?.imported));
+        let is_shifted = close.is_some_and(|closed| self.is_main_meter_shifted(&closed.sums));
         let measured = metered.filter(|_| !is_shifted).or(billed);
 
         let estimated = || {
             // Intervals that are not settled yet, or that had no point, add nothing.
             let curve = Vec::from_iter(self.history.curve(range).flatten());
-            let curve = Some(curve).filter(|it| !it.is_empty())?;
-            let settled: i128 = curve.iter().map(|it| i128::from(it.0.max(0))).sum();
+            let curve = Some(curve).filter(|values| !values.is_empty())?;
+            let settled: i128 = curve.iter().map(|energy| i128::from(energy.0.max(0))).sum();
             let changes = self.restatements(period, utc_offset_minutes);
-            let restated: i128 = changes.iter().map(|it| it.energy().net_import()).sum();
+            let restated: i128 = changes
+                .iter()
+                .map(|change| change.energy().net_import())
+                .sum();
             Some(WattHours(narrow((settled + restated).max(0))))
         };
         Observed::new(measured.or(metered).or_else(estimated), measured.is_some())
@@ -111,12 +118,15 @@ impl Books {
 
     /// Whether the main meter is read by hand in a round that is not on the month's ends.
     fn is_main_meter_shifted(&self, close: &MonthClose) -> bool {
-        let accounts = self.accounts.iter().filter(|it| it.0.1 == close.month);
+        let accounts = self
+            .accounts
+            .iter()
+            .filter(|entry| entry.0.1 == close.month);
         let rows = Vec::from_iter(accounts.flat_map(|(_, account)| &account.meters));
-        let billed = BTreeSet::from_iter(rows.iter().map(|it| it.meter));
+        let billed = BTreeSet::from_iter(rows.iter().map(|row| row.meter));
 
         let is_shifted =
-            |it: &&&BilledPeriod| it.period.distance(close.range()) >= DeliveryInterval::PER_DAY;
+            |row: &&&BilledPeriod| row.period.distance(close.range()) >= DeliveryInterval::PER_DAY;
         let is_late_round = 2 * rows.iter().filter(is_shifted).count() > rows.len();
         let derivation = &self.history.derivation;
         (derivation.has_reading_day || is_late_round)

@@ -77,9 +77,9 @@ impl History {
     /// The interval after the last one that the load curve has.
     pub(super) fn curve_end(&self) -> DeliveryInterval {
         let last = self.net_import.last_key_value().map(|(day, values)| {
-            let known = values.iter().rposition(|it| *it != UNKNOWN);
+            let known = values.iter().rposition(|value| *value != UNKNOWN);
             day.saturating_mul(DAY)
-                .saturating_add(known.map_or(0, |it| it as u64 + 1))
+                .saturating_add(known.map_or(0, |index| index as u64 + 1))
         });
         DeliveryInterval(last.unwrap_or(0))
     }
@@ -128,7 +128,9 @@ impl Books {
         );
         history.author = Some(author).filter(|_| causes_listed_fact);
 
-        let name = action.backdated().map_or(action.name(), |it| it.name());
+        let name = action
+            .backdated()
+            .map_or(action.name(), |inner| inner.name());
         name.clone_into(&mut history.latest.0);
         let derived = history.derivation.read(action);
         history.latest.1 = of_papers.unwrap_or(derived);
@@ -140,21 +142,22 @@ impl Books {
             }
             // The time-of-use registers of an opening reading are part of the setup.
             Action::SubmitBillingReads(reads) => {
-                history.is_running |= reads.iter().any(|it| it.bands.is_none());
+                history.is_running |= reads.iter().any(|read| read.bands.is_none());
                 history.derivation.read_signed(&author, reads);
             }
             Action::EnterReadings { meter, values } => {
                 let was_running = history.is_running;
                 match values {
                     MeterValues::Registers(all) => {
-                        history.enter((*meter, closes), all.iter().map(|it| it.interval))
+                        history.enter((*meter, closes), all.iter().map(|read| read.interval))
                     }
                     MeterValues::Energy(all) => {
-                        history.enter((*meter, closes), all.iter().map(|it| it.interval))
+                        history.enter((*meter, closes), all.iter().map(|read| read.interval))
                     }
                     MeterValues::Reads(all) => {
-                        history.enter((*meter, closes), all.iter().map(|it| it.interval));
-                        history.is_running = was_running || all.iter().any(|it| it.bands.is_none());
+                        history.enter((*meter, closes), all.iter().map(|read| read.interval));
+                        history.is_running =
+                            was_running || all.iter().any(|read| read.bands.is_none());
                     }
                 }
             }
@@ -184,10 +187,10 @@ impl Books {
                 let reasons = record
                     .overrides()
                     .into_iter()
-                    .filter(|it| it.code == Override::OPENING_BALANCE);
+                    .filter(|given| given.code == Override::OPENING_BALANCE);
                 history
                     .reasons
-                    .extend(reasons.filter_map(|it| Some((it.participant?, it.reason))));
+                    .extend(reasons.filter_map(|given| Some((given.participant?, given.reason))));
             }
             _ => {}
         }
@@ -246,7 +249,7 @@ impl Books {
                         .note
                         .lines
                         .iter()
-                        .filter(|it| it.kind == LineKind::GridEnergy);
+                        .filter(|line| line.kind == LineKind::GridEnergy);
                     WattHours(lines.fold(0, |sum, it| sum.saturating_add(it.energy.0)))
                 },
                 reason: issued.note.reason.clone(),
@@ -255,7 +258,7 @@ impl Books {
                 let old = self
                     .closes
                     .get(&month)
-                    .and_then(|it| it.utility_bill.clone());
+                    .and_then(|closed| closed.utility_bill.clone());
                 history
                     .listed
                     .extend(old.map(|old| ListedChange::UtilityBill {
@@ -398,7 +401,7 @@ impl Books {
         self.history
             .entered
             .values()
-            .filter(|it| signing.contains(&it.meter))
+            .filter(|entered| signing.contains(&entered.meter))
             .copied()
             .collect()
     }

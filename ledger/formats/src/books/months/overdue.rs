@@ -25,7 +25,7 @@ impl Books {
             .receivables
             .debts
             .get(&participant)
-            .is_some_and(|it| *it > 0)
+            .is_some_and(|debt| *debt > 0)
         {
             let date = value_date(reference).unwrap_or(Timestamp(u64::MAX));
             self.history.debts_paid.insert(participant, date);
@@ -43,12 +43,13 @@ impl Books {
         let months = self
             .accounts
             .range((id, LocalMonth(0))..=(id, LocalMonth(u32::MAX)));
-        let (recent, older): (Vec<_>, Vec<_>) = months.partition(|it| issued.time <= due(&it.0.1));
+        let (recent, older): (Vec<_>, Vec<_>) =
+            months.partition(|entry| issued.time <= due(&entry.0.1));
         let not_due = recent
             .iter()
-            .map(|it| it.1.billed.unwrap_or(0) + it.1.noted);
+            .map(|entry| entry.1.billed.unwrap_or(0) + entry.1.noted);
         let debt = self.receivables.debts.get(&id).copied().unwrap_or(0);
-        let concerned = older.iter().rfind(|it| it.0.1 <= issued.note.month);
+        let concerned = older.iter().rfind(|entry| entry.0.1 <= issued.note.month);
         let paid = self.history.debts_paid.get(&id);
         debt > not_due.sum::<i128>().max(0)
             || concerned

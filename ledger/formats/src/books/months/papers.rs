@@ -101,7 +101,8 @@ impl Books {
             } => self.read_prices(*tariff, *from, Prices::ByCalendar(prices.clone())),
             Action::SetCapacity { from, prices } => {
                 let lines = self.utility_lines(month_of(*from));
-                prices.is_none_or(|it| lines.is_some_and(|lines| is_basic_charge(it, lines)))
+                prices
+                    .is_none_or(|stated| lines.is_some_and(|lines| is_basic_charge(stated, lines)))
                     && self.state_once(month_of(*from), BillItem::BasicCharge)
             }
             Action::SetContract { point, from, .. } => {
@@ -110,7 +111,7 @@ impl Books {
             }
             Action::SetGridTerms { from, terms } => {
                 let mut terms = terms.iter();
-                terms.all(|it| it.steps.is_empty() && it.resale_cap_bp.is_none())
+                terms.all(|lease| lease.steps.is_empty() && lease.resale_cap_bp.is_none())
                     && self.state_once(month_of(*from), BillItem::Adjustments)
             }
             Action::SetLease {
@@ -122,8 +123,8 @@ impl Books {
             Action::ReviseReadings(it) => derivation.lacks_reading(it.meter, it.first),
             Action::AmendMeter(amendment) => {
                 let lines = self.utility_lines(month_of(amendment.from));
-                lines.is_some_and(|it| {
-                    it.surcharge.is_some() && it.windows == amendment.setup.windows
+                lines.is_some_and(|stated| {
+                    stated.surcharge.is_some() && stated.windows == amendment.setup.windows
                 }) && derivation.changes_only_hours(amendment)
             }
             _ => false,
@@ -143,7 +144,7 @@ impl Books {
     fn read_prices(&mut self, tariff: TariffId, from: DeliveryInterval, prices: Prices) -> bool {
         let month = month_of(from);
         let lines = self.utility_lines(month);
-        if lines.is_some_and(|it| self.has_prices_of(&prices, it)) {
+        if lines.is_some_and(|stated| self.has_prices_of(&prices, stated)) {
             return self.state_once(month, BillItem::Prices);
         }
 
@@ -209,7 +210,7 @@ impl Books {
         let derivation = &self.history.derivation;
         derivation.lacks_readings_of(point, from.plus(ROUND_DELAY))
             || self.is_being_billed(month_of(from))
-                && exemptions.is_some_and(|it| it.contains(&lease))
+                && exemptions.is_some_and(|exempt| exempt.contains(&lease))
     }
 }
 

@@ -254,23 +254,23 @@ impl<'a> Reconciler<'a> {
             .get(&month)
             .map_or(&[][..], Vec::as_slice);
         let (listed_changes, listed_signers) = own.signed_changes();
-        let is_corrected = listed_changes.iter().any(|it| {
+        let is_corrected = listed_changes.iter().any(|change| {
             matches!(
-                it,
+                change,
                 ListedChange::Note { .. }
                     | ListedChange::UtilityBill { .. }
                     | ListedChange::MainMeter { .. }
             )
         });
-        let has_later_readings = own.restated_sum(|it| it.has_true_ups.into()) > 0
+        let has_later_readings = own.restated_sum(|restated| restated.has_true_ups.into()) > 0
             || energy.source == Some(GridSource::MainMeterProrated);
         let has_moving_window = judged
             .balance
             .as_ref()
-            .is_some_and(|it| it.is_provisional());
+            .is_some_and(|balance| balance.is_provisional());
         for check in checks
             .iter_mut()
-            .filter(|it| it.outcome == CheckOutcome::Failed)
+            .filter(|check| check.outcome == CheckOutcome::Failed)
         {
             let has_window = matches!(check.code, CheckCode::Losses | CheckCode::UtilityEnergy);
             let can_move = has_later_readings || has_window && has_moving_window;
@@ -309,8 +309,8 @@ impl<'a> Reconciler<'a> {
             is_read_at_ends: own
                 .accounts
                 .iter()
-                .flat_map(|it| &it.1.meters)
-                .any(|it| it.is_read),
+                .flat_map(|entry| &entry.1.meters)
+                .any(|row| row.is_read),
             has_unread_meter: own.has_unread_meter(),
             has_assumed_opening: is_draft && own.has_assumed_opening(),
             checks,
@@ -329,12 +329,14 @@ impl<'a> Reconciler<'a> {
         result.withdraw_contradicted_figures();
 
         let figures = result.figures();
-        result.grid_import = figures.imported.map(|it| WattHours(narrow(it)));
+        result.grid_import = figures.imported.map(|energy| WattHours(narrow(energy)));
         result.emissions = own.factor().map(|factor| {
             let figures = figures.at_factor(Some(factor.milligrams_per_kwh.into()));
             Emissions {
                 factor: factor.clone(),
-                co2_g: figures.co2_ug.map(|it| narrow(it / 1_000_000)),
+                co2_g: figures
+                    .co2_ug
+                    .map(|micrograms| narrow(micrograms / 1_000_000)),
             }
         });
         Some(result)
@@ -343,12 +345,12 @@ impl<'a> Reconciler<'a> {
 
 /// The latest override of each flag. A month can be approved more than once.
 fn draft_overrides(all: &[Override]) -> Vec<Override> {
-    let flags = all.iter().filter(|it| {
-        it.code.starts_with(DRAFT_PREFIX)
-            || [BillCheck::CODE, Overcharge::CODE].contains(&it.code.as_str())
+    let flags = all.iter().filter(|flag| {
+        flag.code.starts_with(DRAFT_PREFIX)
+            || [BillCheck::CODE, Overcharge::CODE].contains(&flag.code.as_str())
     });
     let latest: BTreeMap<_, _> = flags
-        .map(|it| ((&it.code, it.participant, it.meter), it))
+        .map(|flag| ((&flag.code, flag.participant, flag.meter), flag))
         .collect();
     latest.into_values().cloned().collect()
 }
@@ -373,12 +375,12 @@ impl ClosedMonth<'_> {
             .accounts
             .iter()
             .map(|(id, _)| self.all.restated(*id, self.month));
-        own.map(|it| of(&it)).sum()
+        own.map(|account| of(&account)).sum()
     }
 
     fn shared_energy(&self) -> Option<SharedEnergy> {
         let shared = self.all.books.history.sharing.calculations.get(&self.month);
-        shared.copied().filter(|it| !it.is_withdrawal())
+        shared.copied().filter(|rate| !rate.is_withdrawal())
     }
 
     /// The latest lines of the utility bill. They count only while that bill is recorded.
@@ -428,7 +430,7 @@ impl ClosedMonth<'_> {
     fn identities(&self) -> Vec<Check> {
         let sums = &self.close.sums;
         let balances = self.all.balances.clone();
-        let invoices = self.sum(|it| it.billed.is_some().into());
+        let invoices = self.sum(|account| account.billed.is_some().into());
 
         let Some(swept) = self.close.swept else {
             return vec![
@@ -445,10 +447,10 @@ impl ClosedMonth<'_> {
 
         let net_export = i128::from(sums.net.0);
         // The utility bill and the notes are on both sides of this identity.
-        let margin = self.sum(|it| it.billed.unwrap_or(0)) - i128::from(sums.collected.0);
+        let margin = self.sum(|account| account.billed.unwrap_or(0)) - i128::from(sums.collected.0);
         let mut residue = identity(
             CheckPart::Residue,
-            margin - self.sum(|it| it.to_residue) - swept,
+            margin - self.sum(|account| account.to_residue) - swept,
         );
         if residue.outcome == CheckOutcome::Failed
             && self.all.inputs.switch_month == Some(self.month)
@@ -463,7 +465,7 @@ impl ClosedMonth<'_> {
             ),
             identity(
                 CheckPart::BilledEnergy,
-                self.sum(|it| it.net_purchases) + net_export,
+                self.sum(|account| account.net_purchases) + net_export,
             ),
             residue,
             balances,

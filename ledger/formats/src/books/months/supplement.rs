@@ -78,7 +78,7 @@ fn untimed_purchases(meter: &BilledMeter) -> i128 {
         matches!(meter.kind, MeterKind::Load | MeterKind::Import) && !meter.is_deducted;
     let has_bands = [meter.opening, meter.closing]
         .iter()
-        .all(|it| it.is_some_and(|it| it.bands.is_some()));
+        .all(|end| end.is_some_and(|read| read.bands.is_some()));
     if !is_purchase || has_bands {
         return 0;
     }
@@ -89,10 +89,16 @@ fn untimed_purchases(meter: &BilledMeter) -> i128 {
 
 impl Supplement {
     pub(super) fn read_record(&mut self, record: &Record) {
-        self.ratings
-            .extend(record.plant_rating().map(|it| (it.point, it.watts)));
-        self.factors
-            .extend(record.restated_factor().map(|it| (it.year, it.factor)));
+        self.ratings.extend(
+            record
+                .plant_rating()
+                .map(|rating| (rating.point, rating.watts)),
+        );
+        self.factors.extend(
+            record
+                .restated_factor()
+                .map(|restated| (restated.year, restated.factor)),
+        );
         self.opening_date = record.opening_date().or(self.opening_date);
     }
 
@@ -182,6 +188,6 @@ impl Books {
             .supplement
             .legal_names
             .get(&self.closes().next_back()?.landlord)?;
-        Some(name.as_str()).filter(|it| !it.is_empty())
+        Some(name.as_str()).filter(|text| !text.is_empty())
     }
 }

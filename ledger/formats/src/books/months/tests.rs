@@ -93,12 +93,12 @@ fn note(lines: &[(LineKind, i64)]) -> Fact {
 fn restated(facts: &[Fact]) -> Vec<(u32, i64, i64, Option<Withheld>)> {
     let mut books = Books::default();
     facts.iter().for_each(|fact| books.read(Some(SHOP), fact));
-    let row = |it: Restatement| {
+    let row = |billed: Restatement| {
         (
-            LocalMonth::of(it.first, OFFSET).0 % 12 + 1,
-            it.used.0,
-            it.generated.0,
-            it.withheld,
+            LocalMonth::of(billed.first, OFFSET).0 % 12 + 1,
+            billed.used.0,
+            billed.generated.0,
+            billed.withheld,
         )
     };
     books
@@ -146,7 +146,8 @@ fn a_true_up_ends_when_its_tenant_moved_out() {
 
 #[test]
 fn sub_meter_true_up_is_deducted_from_the_parent_meters_consumption() {
-    let [own, deducted] = [false, true].map(|it| meter(1, MeterKind::Load, it, whole(2)));
+    let [own, deducted] =
+        [false, true].map(|is_deducted| meter(1, MeterKind::Load, is_deducted, whole(2)));
     let [charged, credited] = [-500, 500].map(|amount| true_up(day(2, 9), -500, amount));
     assert_eq!(
         restated(&[deducted.clone(), credited.clone()]),

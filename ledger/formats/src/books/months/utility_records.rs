@@ -52,8 +52,8 @@ impl Books {
                 let demand = lines.demand_line();
                 self.history.listed.push(ListedChange::DemandLine {
                     month,
-                    watts: demand.as_ref().map_or(0, |it| it.watts),
-                    price: demand.map_or(Price::ZERO, |it| it.price),
+                    watts: demand.as_ref().map_or(0, |line| line.watts),
+                    price: demand.map_or(Price::ZERO, |line| line.price),
                 });
             }
             self.utility.latest.insert(month, lines);

@@ -260,7 +260,7 @@ impl Check {
             CheckCode::Identity => Some(OverchargeObstacle::Identity),
             // Less import or more export raises the utility's price.
             CheckCode::UtilityEnergy => {
-                let is_low = self.value < self.limits.map(|it| it.0);
+                let is_low = self.value < self.limits.map(|range| range.0);
                 let is_export = self.part == Some(CheckPart::Export);
                 (is_low != is_export).then_some(OverchargeObstacle::UtilityEnergy)
             }
@@ -286,15 +286,18 @@ impl Check {
     /// have moved the value, the approval's reason still applies.
     pub(crate) fn explain(&mut self, month: LocalMonth, overrides: &[Override], is_trued_up: bool) {
         let own = self.to_override(month);
-        let mut given = overrides
-            .iter()
-            .filter(|it| it.has_subject_of(&own) && !it.reason.is_empty());
+        let mut given = overrides.iter().filter(|given_reason| {
+            given_reason.has_subject_of(&own) && !given_reason.reason.is_empty()
+        });
         let approved = overrides
             .iter()
-            .rfind(|it| it.has_subject_of(&own))
-            .filter(|it| is_trued_up && !it.reason.is_empty());
-        let current = given.clone().rfind(|it| it.value == own.value).or(approved);
-        self.reason = current.map(|it| it.reason.clone());
+            .rfind(|given_reason| given_reason.has_subject_of(&own))
+            .filter(|given_reason| is_trued_up && !given_reason.reason.is_empty());
+        let current = given
+            .clone()
+            .rfind(|given_reason| given_reason.value == own.value)
+            .or(approved);
+        self.reason = current.map(|given_reason| given_reason.reason.clone());
         self.lapsed = given.next_back().filter(|_| current.is_none()).cloned();
     }
 }

@@ -7,7 +7,8 @@ impl Reconciliation {
     /// The failed checks that make the green share not credible: impossible output, and impossible
     /// losses in a month with generation. A missed reading alone never does.
     pub fn green_contradictions(&self) -> impl Iterator<Item = &Check> {
-        self.failures_against_green().filter(|it| !it.is_uncertain)
+        self.failures_against_green()
+            .filter(|check| !check.is_uncertain)
     }
 
     /// Whether there are any [`Reconciliation::green_contradictions`].
@@ -22,31 +23,35 @@ impl Reconciliation {
 
     /// Whether a failed check makes the import, and so the CO₂, not credible.
     pub fn contradicts_import(&self) -> bool {
-        self.failures_against_import().any(|it| !it.is_uncertain)
+        self.failures_against_import()
+            .any(|check| !check.is_uncertain)
     }
 
     /// Both unmetered lighting and a fictitious plant appear as losses, so positive losses count
     /// only above 20%.
     fn failures_against_green(&self) -> impl Iterator<Item = &Check> {
         let has_generation = self.energy.generated != Some(WattHours::ZERO);
-        self.failures().filter(move |it| {
+        self.failures().filter(move |check| {
             let possible = 0..=LIMITS.contradicting_losses_bp;
-            let is_possible = it.value.is_none_or(|it| possible.contains(&it.into()));
-            it.impossible_output.is_some()
-                || it.code == CheckCode::Losses && !is_possible && has_generation
+            let is_possible = check
+                .value
+                .is_none_or(|value| possible.contains(&value.into()));
+            check.impossible_output.is_some()
+                || check.code == CheckCode::Losses && !is_possible && has_generation
         })
     }
 
     /// If the main meter and the utility agree, negative losses are a fault of the other meters.
     fn failures_against_import(&self) -> impl Iterator<Item = &Check> {
         let mut checks = self.checks.iter();
-        let is_confirmed = checks.any(|it| {
-            let is_export = it.part == Some(CheckPart::Export);
-            it.code == CheckCode::UtilityEnergy && (it.outcome == CheckOutcome::Passed || is_export)
+        let is_confirmed = checks.any(|other| {
+            let is_export = other.part == Some(CheckPart::Export);
+            other.code == CheckCode::UtilityEnergy
+                && (other.outcome == CheckOutcome::Passed || is_export)
         });
-        self.failures().filter(move |it| match it.code {
+        self.failures().filter(move |check| match check.code {
             CheckCode::UtilityEnergy => !is_confirmed,
-            CheckCode::Losses => !is_confirmed && it.value < Some(0),
+            CheckCode::Losses => !is_confirmed && check.value < Some(0),
             _ => false,
         })
     }
@@ -65,7 +70,7 @@ impl Reconciliation {
         if let Some(account) = self.solar.as_mut().filter(|_| has_failure) {
             withdraw(&mut account.green);
             withdraw(&mut account.consumption);
-            let plants = account.plants.iter_mut().map(|it| &mut it.energy);
+            let plants = account.plants.iter_mut().map(|plant| &mut plant.energy);
             for flows in plants.chain([&mut account.total]) {
                 withdraw(&mut flows.generated);
                 withdraw(&mut flows.used_on_site);

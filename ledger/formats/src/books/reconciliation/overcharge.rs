@@ -266,13 +266,13 @@ impl TenantExcess {
         paid: i128,
         weighted: Option<WeightedEnergy>,
     ) -> Self {
-        let less = weighted.filter(|it| it.lowest < it.highest);
+        let less = weighted.filter(|range| range.lowest < range.highest);
         TenantExcess {
             participant,
             energy: WattHours(narrow(energy)),
-            weighted_energy: weighted.map(|it| WattHours(narrow(it.highest))),
+            weighted_energy: weighted.map(|range| WattHours(narrow(range.highest))),
             weighted_energy_estimated: None,
-            weighted_energy_min: less.map(|it| WattHours(narrow(it.lowest))),
+            weighted_energy_min: less.map(|range| WattHours(narrow(range.lowest))),
             long_period_price: None,
             paid: Money(narrow(paid)),
             allowed: None,
@@ -291,8 +291,9 @@ impl TenantExcess {
 
     /// The same tenant with only a share of its energy.
     fn confirmed(&self, share_bp: u32) -> TenantExcess {
-        let part =
-            |it: WattHours| WattHours(narrow(i128::from(it.0) * i128::from(share_bp) / 10_000));
+        let part = |energy: WattHours| {
+            WattHours(narrow(i128::from(energy.0) * i128::from(share_bp) / 10_000))
+        };
         TenantExcess {
             energy: part(self.energy),
             weighted_energy: self.weighted_energy.map(part),
@@ -365,7 +366,7 @@ impl Overcharge {
     /// Calculates the month again under another limit. No tenant offsets another.
     pub fn apply(&mut self, limit: ResaleLimit) {
         use OverchargeObstacle::{BilledEnergy, DemandLine, LoadCurve, ReplacedUtilityBill};
-        self.obstacles.retain(|it| match it {
+        self.obstacles.retain(|obstacle| match obstacle {
             DemandLine | LoadCurve | ReplacedUtilityBill => false,
             BilledEnergy => self.confirmed_bp.is_none(),
             _ => true,
@@ -409,8 +410,11 @@ impl Overcharge {
                 });
             }
 
-            let confirmed = self.confirmed_bp.map(|it| tenant.at_worst().confirmed(it));
-            let has_excess = |it: TenantExcess| it.allowed_and_excess(price, limit).1 > Money::ZERO;
+            let confirmed = self
+                .confirmed_bp
+                .map(|share_bp| tenant.at_worst().confirmed(share_bp));
+            let has_excess =
+                |case: TenantExcess| case.allowed_and_excess(price, limit).1 > Money::ZERO;
             if worst == Money::ZERO && confirmed.is_some_and(has_excess) {
                 self.obstacles.push(BilledEnergy);
             }
@@ -431,8 +435,8 @@ impl Overcharge {
         self.possible_excess = is_possible.then(|| Money(narrow(at_worst)));
         (self.limit, self.excused) = (limit, Money(narrow(excused)));
 
-        let allowed = self.tenants.iter().filter_map(|it| it.allowed);
-        let allowed: i128 = allowed.map(|it| i128::from(it.0)).sum();
+        let allowed = self.tenants.iter().filter_map(|tenant| tenant.allowed);
+        let allowed: i128 = allowed.map(|amount| i128::from(amount.0)).sum();
         if let Some(solar) = &mut self.solar {
             let part = |amount: i128| Money(narrow(amount * i128::from(solar.share_bp) / 10_000));
             solar.allowed = part(allowed);
@@ -455,8 +459,11 @@ impl Overcharge {
 
     /// The tenants who paid too much, each with the excess.
     pub fn overcharged(&self) -> impl Iterator<Item = (&TenantExcess, Money)> {
-        self.tenants
-            .iter()
-            .filter_map(|it| Some((it, it.excess.filter(|it| *it > Money::ZERO)?)))
+        self.tenants.iter().filter_map(|tenant| {
+            Some((
+                tenant,
+                tenant.excess.filter(|excess| *excess > Money::ZERO)?,
+            ))
+        })
     }
 }

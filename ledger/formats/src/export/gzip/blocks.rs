@@ -94,7 +94,7 @@ impl RangeReader {
         let (header, rest) = packed.split_first_chunk::<TABLE>()?;
         let layout = [CURRENT, LEGACY]
             .into_iter()
-            .find(|it| header.starts_with(&START) && header[12..14] == it.field)?;
+            .find(|known| header.starts_with(&START) && header[12..14] == known.field)?;
         let (table, rest) =
             rest.split_at_checked(u16::from_le_bytes([header[14], header[15]]).into())?;
 
@@ -128,7 +128,8 @@ mod tests {
 
     #[test]
     fn any_range_and_the_whole_file_read_back() {
-        let bytes = Vec::from_iter((0..40_000_u64).map(|it| (it * it % 251 * (it % 3)) as u8));
+        let bytes =
+            Vec::from_iter((0..40_000_u64).map(|index| (index * index % 251 * (index % 3)) as u8));
         let mut packed = compress_blocks(&bytes);
         assert_eq!(decompress(&packed, bytes.len()).unwrap(), bytes);
         let mut reader = RangeReader::default();

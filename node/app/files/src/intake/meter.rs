@@ -82,7 +82,7 @@ impl Intake<'_> {
         let is_open = group.skipped.is_none()
             && layout.kind.is_none()
             && options.kind.is_none()
-            && kinds().all(|it| it.is_none_or(|it| it == MeterKind::Load));
+            && kinds().all(|named| named.is_none_or(|it| it == MeterKind::Load));
         // A registered meter has a kind. Under a header without one, the meter's own name gives it.
         let is_named = |at| words::kind(text(cells, at)).is_some();
         let has_kind = options.has_registry

@@ -150,11 +150,11 @@ impl Layout {
     fn check_sheet_has_register(&self) -> Result<(), Reason> {
         let frame = &self.frame;
         let open = Vec::from_iter(self.unknown.iter().filter(|at| frame.has_numbers(**at)));
-        let is_usage = |it: &ValueColumn| {
-            it.assigned.is_none()
-                && it.minute.is_none()
-                && it.measure.quantity.is_none()
-                && it.measure.kind.is_some()
+        let is_usage = |column: &ValueColumn| {
+            column.assigned.is_none()
+                && column.minute.is_none()
+                && column.measure.quantity.is_none()
+                && column.measure.kind.is_some()
         };
         if self.is_sheet() && open.len() > 1 && self.values.iter().all(is_usage) {
             let registers = open.iter().take(6).map(|at| frame.option(**at, "register"));

@@ -23,10 +23,10 @@ impl Layout {
             return;
         }
 
-        let is_usage = |it: &ValueColumn| {
-            it.holds(Quantity::Energy)
-                && it.participant.is_none()
-                && it.measure.kind.is_none_or(|it| it == MeterKind::Load)
+        let is_usage = |column: &ValueColumn| {
+            column.holds(Quantity::Energy)
+                && column.participant.is_none()
+                && column.measure.kind.is_none_or(|it| it == MeterKind::Load)
         };
         let is_energy = match options.values {
             Some(values) => values == ValueKind::Energy,
@@ -35,9 +35,9 @@ impl Layout {
         let are_bills = options.column_period == Some(TotalPeriod::Month)
             && options.takes_bills_as_energy()
             && !self.values.iter().any(is_usage);
-        let becomes_energy = |it: &ValueColumn| {
-            let is_bill = are_bills && words::is_bill_total(&self.frame.headers[it.column]);
-            it.is_open(Quantity::Register) && (is_energy || is_bill)
+        let becomes_energy = |column: &ValueColumn| {
+            let is_bill = are_bills && words::is_bill_total(&self.frame.headers[column.column]);
+            column.is_open(Quantity::Register) && (is_energy || is_bill)
         };
 
         if let Some(total) = self.values.iter().find(|it| becomes_energy(it)).cloned() {

@@ -20,7 +20,8 @@ impl Layout {
             let cells = || frame.sample().iter().map(move |row| row.cell(at));
             let role = frame.roles[at];
             let description = Description::of(&frame.headers[at], role, cells());
-            let has_subject = || cells().any(|it| words::subject(it).is_some_and(|it| it.is_whole));
+            let has_subject =
+                || cells().any(|cell| words::subject(cell).is_some_and(|it| it.is_whole));
             let is_used = match description {
                 Description::Type | Description::Meter => frame.assigned[at].is_none(),
                 _ if options.has_registry => false,

@@ -66,9 +66,9 @@ pub(super) fn add_totals(all: &mut Vec<RawSeries>, options: &ReadOptions, flags:
             flags.extend(apply_multiplier(&mut total, options));
         }
         all.push(total);
-        all.extend(previous.map(|it| RawSeries {
+        all.extend(previous.map(|series| RawSeries {
             part: Part::Previous,
-            ..it
+            ..series
         }));
     }
 }

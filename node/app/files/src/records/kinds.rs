@@ -48,7 +48,7 @@ impl Kinds {
         let describe = |(at, header): (usize, &String)| {
             let field = columns
                 .iter()
-                .position(|it| it.is_some_and(|it| it.at == at));
+                .position(|column| column.is_some_and(|it| it.at == at));
             let cells = body.data.iter().map(|row| cell(row, at));
             let description = match field.map(|it| fields[it].name) {
                 Some("participant") => Description::Name,

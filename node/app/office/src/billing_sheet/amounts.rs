@@ -145,8 +145,13 @@ pub fn add_pending_share(
     park: Park<'_>,
     records: &dyn Records,
 ) {
-    let trial = shared_energy::outdated(draft, reconciliation, park).and_then(|it| {
-        let steps = Vec::from_iter(it.actions.iter().map(|action| (Role::Registrar, action)));
+    let trial = shared_energy::outdated(draft, reconciliation, park).and_then(|update| {
+        let steps = Vec::from_iter(
+            update
+                .actions
+                .iter()
+                .map(|action| (Role::Registrar, action)),
+        );
         records.trial(&steps, Impact::Replacement)
     });
     let changes = trial.into_iter().flat_map(|it| it.effect.bills);

@@ -186,15 +186,15 @@ fn misused_total(conversion: &Conversion<'_>) -> Option<Doubt> {
         Amount, CapacityAmount, EnergyAmount, Ignore, MixedAmount, OtherCharge, SharedAmount,
     };
     let sheet = conversion.sheet;
-    let (header, role) = sheet.columns.iter().find_map(|it| {
-        let role = it
+    let (header, role) = sheet.columns.iter().find_map(|column| {
+        let role = column
             .role
-            .filter(|_| it.proposed == Some(Amount) && !sheet.has(Amount))?;
+            .filter(|_| column.proposed == Some(Amount) && !sheet.has(Amount))?;
         let is_harmless = matches!(
             role,
             Ignore | MixedAmount | EnergyAmount | CapacityAmount | SharedAmount | OtherCharge
         );
-        (!is_harmless).then_some((&it.header, role))
+        (!is_harmless).then_some((&column.header, role))
     })?;
     let text = tr!(
         "The column “{0}” seems to hold the totals, but it is read as “{1}”.",

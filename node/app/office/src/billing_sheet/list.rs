@@ -258,13 +258,13 @@ fn meter_cells(row: &ConvertedRow<'_>, mode: ReadMode, conversion: &Conversion<'
     let (period, park) = (&conversion.period, conversion.park);
     let values = &row.values;
     let mut cells = Cells::new();
-    cells.extend(values.price.map(|it| {
-        let column = if it.is_inclusive {
+    cells.extend(values.price.map(|price| {
+        let column = if price.is_inclusive {
             "fixed price"
         } else {
             "energy price"
         };
-        (column, shown::fixed(it.price.0, 6))
+        (column, shown::fixed(price.price.0, 6))
     }));
     if row.status == RowStatus::Former {
         return cells;
@@ -393,11 +393,11 @@ fn opening_cells(opening: Registers, takes_bands: bool) -> Cells {
     let energy = |it: WattHours| format!("{}Wh", it.0);
     let mut cells = Cells::from([("register", energy(opening.total))]);
     if let Some(bands) = opening.bands.filter(|_| takes_bands) {
-        let names = BAND_NAMES.iter().map(|it| {
-            if it[0] == "deep-valley" {
+        let names = BAND_NAMES.iter().map(|band| {
+            if band[0] == "deep-valley" {
                 "deep valley"
             } else {
-                it[0]
+                band[0]
             }
         });
         cells.extend(names.zip(bands.map(energy)));

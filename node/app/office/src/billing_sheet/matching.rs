@@ -271,11 +271,11 @@ impl<'a> Directory<'a> {
 
     /// Whether a meter measures a main connection or an occupied point in the month.
     fn is_used_in(&self, meter: MeterId, period: &SheetPeriod) -> bool {
-        directory::point_at(meter, period.last, self.park).is_none_or(|it| {
-            it.point.from <= period.last
-                && it
+        directory::point_at(meter, period.last, self.park).is_none_or(|tenancy| {
+            tenancy.point.from <= period.last
+                && tenancy
                     .until
-                    .is_none_or(|end| period.first.max(it.point.from) < end)
+                    .is_none_or(|end| period.first.max(tenancy.point.from) < end)
         })
     }
 }

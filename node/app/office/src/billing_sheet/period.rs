@@ -70,9 +70,9 @@ impl SheetPeriod {
         let closed = months.into_iter().find(closes);
         let day = day_of_month(read_at, park).min(READING_DAY_MAX);
         let other = ReadingRule::new(billed_from, day, HandReadPool::Excluded);
-        let distance = |it: &LocalMonth| {
+        let distance = |month: &LocalMonth| {
             other
-                .closing_day(range(*it, park).1, park.offset())
+                .closing_day(range(*month, park).1, park.offset())
                 .0
                 .abs_diff(read_at.0)
         };

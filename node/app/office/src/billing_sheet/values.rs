@@ -63,8 +63,8 @@ impl RowValues {
             let inclusive = price(SheetRole::FixedPrice)?;
             let stated = inclusive.or(price(SheetRole::Price)?);
             let free = (service.is_none() && is_free(row)).then_some(Price::ZERO);
-            all.price = stated.or(free).map(|it| RowPrice {
-                price: Price(it.0.saturating_add(service.unwrap_or(Price::ZERO).0)),
+            all.price = stated.or(free).map(|base| RowPrice {
+                price: Price(base.0.saturating_add(service.unwrap_or(Price::ZERO).0)),
                 is_inclusive: inclusive.is_some(),
             });
             all.surcharge = service.filter(|_| all.price.is_none());

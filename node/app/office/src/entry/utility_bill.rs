@@ -192,7 +192,7 @@ fn main_meter(month: Month<'_>) -> [Option<String>; 2] {
         .map(|it| [it.imported, it.exported])
         .or(month.closed.map(|it| [it.imported, it.exported]));
     main.unwrap_or_default()
-        .map(|it| it.map(|it| tr!("Main meter: {}", shown::kwh(it.0.into()))))
+        .map(|energies| energies.map(|it| tr!("Main meter: {}", shown::kwh(it.0.into()))))
 }
 
 fn totals(

@@ -98,13 +98,13 @@ fn billed_mean_w(point: PointId, meters: &[BilledMeter], park: Park<'_>) -> Opti
     let rows = || meters.iter().filter(|it| it.point == point);
     let has_import = rows().any(|it| it.kind == MeterKind::Import && !it.is_deducted);
     let counted = rows().filter(|it| it.is_deducted || it.kind == MeterKind::Import || !has_import);
-    let energies = counted.map(|it| {
-        let sign = if it.kind.is_credit() == it.is_deducted {
+    let energies = counted.map(|row| {
+        let sign = if row.kind.is_credit() == row.is_deducted {
             1
         } else {
             -1
         };
-        sign * i128::from(it.energy.0)
+        sign * i128::from(row.energy.0)
     });
 
     let earliest = rows().min_by_key(|it| it.first)?;
@@ -141,11 +141,11 @@ pub(crate) fn proposals(
             .meters
             .iter()
             .filter(|it| it.point == point && !it.is_deducted);
-        let is_hand_read = rows.any(|it| {
-            !it.kind.is_credit()
+        let is_hand_read = rows.any(|row| {
+            !row.kind.is_credit()
                 && park
-                    .installed(it.meter)
-                    .is_some_and(|meter| meter.setup(it.last).periodic)
+                    .installed(row.meter)
+                    .is_some_and(|meter| meter.setup(row.last).periodic)
         });
 
         let mean_w = billed_mean_w(point, &own.meters, park)?;
@@ -284,10 +284,10 @@ pub fn after_amendment(amendment: &Amendment, park: Park<'_>, records: &dyn Reco
         let point = meter.point(last).filter(|_| meter.ratio(last) == wrong);
 
         if let Some((point, watts)) = point.and_then(|id| Some((id, records.demand(month, id)?))) {
-            let mut sharing = park.registry.meters.iter().filter(|it| {
-                !it.kind.is_credit()
+            let mut sharing = park.registry.meters.iter().filter(|meter| {
+                !meter.kind.is_credit()
                     && park
-                        .installed(it.id)
+                        .installed(meter.id)
                         .is_some_and(|it| it.point(last) == Some(point))
             });
             match (sharing.next(), sharing.next()) {

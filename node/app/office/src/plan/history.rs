@@ -58,9 +58,9 @@ pub fn interval_energies(reported: &MeterRegisters) -> Map<DeliveryInterval, i64
     {
         let at = after.interval;
         let segment = reported.segments.iter().rfind(|it| it.from <= at);
-        let ratio = segment.map_or(Ratio::ONE, |it| Ratio {
-            numerator: it.numerator,
-            denominator: it.denominator,
+        let ratio = segment.map_or(Ratio::ONE, |counted| Ratio {
+            numerator: counted.numerator,
+            denominator: counted.denominator,
         });
         // A reset or a new meter starts with a register of its own.
         let restarted = segment.filter(|it| it.from == at);
@@ -284,9 +284,9 @@ impl History {
             .iter()
             .rfind(|it| it.from <= at)
             .or(segments.first());
-        segment.map_or(Ratio::ONE, |it| Ratio {
-            numerator: it.numerator,
-            denominator: it.denominator,
+        segment.map_or(Ratio::ONE, |counted| Ratio {
+            numerator: counted.numerator,
+            denominator: counted.denominator,
         })
     }
 

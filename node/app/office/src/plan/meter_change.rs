@@ -90,8 +90,8 @@ impl MeterChange {
     }
 
     fn has_bands(&self, park: Park<'_>) -> bool {
-        park.installed(self.meter).is_some_and(|it| {
-            let setup = it.setup(self.interval);
+        park.installed(self.meter).is_some_and(|installed| {
+            let setup = installed.setup(self.interval);
             setup.periodic && !setup.windows.is_empty()
         })
     }

@@ -373,9 +373,9 @@ fn item(open: &OpenOrder) -> OrderItem {
 /// The first rejection that the registry, the clock and the trader's funds foretell.
 fn check(items: &[OrderItem], replaced: &[&OpenOrder], trader: Trader<'_>, park: Park<'_>) -> Plan {
     let prices @ (registry, genesis) = (park.registry, park.genesis);
-    let held = |it: &&OpenOrder| {
-        it.reserved
-            .or_else(|| worst_case(&item(it), registry, genesis))
+    let held = |open: &&OpenOrder| {
+        open.reserved
+            .or_else(|| worst_case(&item(open), registry, genesis))
     };
     let released = replaced
         .iter()

@@ -103,9 +103,9 @@ pub fn enter(
     let mut rest = follow_up(request, status, park, records)?;
 
     if !rest.plan.actions.is_empty() && request.is_recorded(status, records) {
-        plan.actions.retain(|it| {
+        plan.actions.retain(|action| {
             !matches!(
-                it,
+                action,
                 Action::RecordUtilityBill { .. } | Action::ReverseUtilityBill { .. }
             )
         });

@@ -174,10 +174,10 @@ fn checked<'a>(
         ));
     }
 
-    let is_active = |it: &&RegisteredPoint| {
-        it.point.id == request.point
-            && it.point.from < from
-            && it.until.is_none_or(|end| from < end)
+    let is_active = |record: &&RegisteredPoint| {
+        record.point.id == request.point
+            && record.point.from < from
+            && record.until.is_none_or(|end| from < end)
     };
     let old = park.registry.points.iter().find(is_active).ok_or_else(|| {
         Refusal::new(

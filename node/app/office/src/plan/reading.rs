@@ -101,11 +101,11 @@ pub fn enter(
         plan.actions.push(correction(request, None, park, records)?);
         let entered = demand::of_registers([(at, 1)], meter, park, records).into_iter();
         let entered = entered.filter(|it| it.demand.status == Status::Differs);
-        plan.notes.extend(entered.map(|it| {
+        plan.notes.extend(entered.map(|watts| {
             tr!(
                 "The maximum demand of {} stays as it was entered. If it came with this reading, \
                  correct it too.",
-                it.demand.month
+                watts.demand.month
             )
         }));
         return Ok(plan);

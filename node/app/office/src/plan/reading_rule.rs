@@ -269,10 +269,10 @@ pub(crate) fn closable_month(
 /// its opening registers no date of their own.
 pub(crate) fn lead(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> u64 {
     let rule = rule_of(meter, at.next(), park).filter(|_| at == at.last_of_month(park.offset()));
-    rule.map_or(0, |it| {
+    rule.map_or(0, |reading_rule| {
         at.next()
             .0
-            .saturating_sub(it.closing_day(at, park.offset()).0)
+            .saturating_sub(reading_rule.closing_day(at, park.offset()).0)
     })
 }
 

@@ -146,10 +146,10 @@ fn consequences(last: DeliveryInterval, park: Park<'_>) -> Vec<String> {
         ));
     }
     let own = candidates(LocalMonth::of(last, park.offset()), park);
-    let exempt = registry.points.iter().filter(|it| {
-        !own.contains(&&it.point)
-            && it.until.is_none_or(|end| end > last)
-            && registry.lease(&it.point, last).loss_bp.is_some()
+    let exempt = registry.points.iter().filter(|record| {
+        !own.contains(&&record.point)
+            && record.until.is_none_or(|end| end > last)
+            && registry.lease(&record.point, last).loss_bp.is_some()
     });
     match exempt.count() {
         0 => {}

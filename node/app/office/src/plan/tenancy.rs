@@ -83,10 +83,13 @@ pub(crate) fn move_out(
 
     let meters = directory::meters_of(point.id, from, park);
     if let Some(participant) = successor {
-        let is_waiting = |it: &&RegisteredPoint| {
-            (it.point.participant, it.point.building, it.until)
-                == (participant, point.building, None)
-                && directory::meters_of(it.point.id, LATEST, park).is_empty()
+        let is_waiting = |record: &&RegisteredPoint| {
+            (
+                record.point.participant,
+                record.point.building,
+                record.until,
+            ) == (participant, point.building, None)
+                && directory::meters_of(record.point.id, LATEST, park).is_empty()
         };
         let waiting = park
             .registry

@@ -223,13 +223,13 @@ pub(super) fn doubts(
 
     // A half-empty park can have any multiple of its load as capacity.
     let average = 4 * imported / i128::from(last.next().0 - first.0);
-    let size = lines.basic.filter(|it| {
-        let watts = i128::from(it.watts);
-        watts < average || !it.is_capacity && watts > PEAK_PER_AVERAGE_MAX * average
+    let size = lines.basic.filter(|charge| {
+        let watts = i128::from(charge.watts);
+        watts < average || !charge.is_capacity && watts > PEAK_PER_AVERAGE_MAX * average
     });
-    let size = size.map(|it| {
-        let [size, average] = [it.watts.into(), average].map(shown::short_kwh);
-        let text = if it.is_capacity {
+    let size = size.map(|charge| {
+        let [size, average] = [charge.watts.into(), average].map(shown::short_kwh);
+        let text = if charge.is_capacity {
             tr!(
                 "a capacity of {0} kVA is below the bill's average load of {1} kW",
                 size,
@@ -262,10 +262,10 @@ pub(super) fn doubts(
         });
 
     let price = lines.basic.filter(|it| it.price.0 > BASIC_PRICE_MAX);
-    let price = price.map(|it| {
+    let price = price.map(|stated| {
         let text = tr!(
             "a demand price of {} CNY/kW is implausibly high",
-            shown::price(it.price)
+            shown::price(stated.price)
         );
         Doubt::blocking_doubt(DoubtCode::UtilityPrice, text)
     });

@@ -257,12 +257,12 @@ fn sole_point<'a>(
     billing: &RegisteredBilling,
 ) -> Option<&'a RegisteredPoint> {
     let id = meter.point(last);
-    let changes = |it: &InstalledMeter| {
-        let all = it
+    let changes = |installed: &InstalledMeter| {
+        let all = installed
             .points
             .iter()
             .map(|row| row.0)
-            .chain(it.setups.iter().map(|row| row.0));
+            .chain(installed.setups.iter().map(|row| row.0));
         all.filter(|at| (first..=last).contains(at))
             .chain([first])
             .collect::<Vec<_>>()

@@ -78,18 +78,24 @@ impl Import<'_> {
 
         file.registers
             .retain(|it| differs(it.interval, it.register, registers.get(&it.interval), false));
-        file.energies.retain(|it| match energies.get(&it.interval) {
-            Some(old) => *old != it.energy,
-            None => is_thorough && (start..known.open_from).contains(&it.interval),
-        });
-        file.reads.retain(|it| {
+        file.energies
+            .retain(|energy| match energies.get(&energy.interval) {
+                Some(old) => *old != energy.energy,
+                None => is_thorough && (start..known.open_from).contains(&energy.interval),
+            });
+        file.reads.retain(|read| {
             let bands = other
                 .reads
                 .iter()
-                .find(|old| old.interval == it.interval)
+                .find(|old| old.interval == read.interval)
                 .and_then(|old| old.bands);
-            bands.zip(it.bands).is_some_and(|(old, new)| old != new)
-                || differs(it.interval, it.register, registers.get(&it.interval), true)
+            bands.zip(read.bands).is_some_and(|(old, new)| old != new)
+                || differs(
+                    read.interval,
+                    read.register,
+                    registers.get(&read.interval),
+                    true,
+                )
         });
 
         let first = file.intervals().min()?;
@@ -139,7 +145,7 @@ impl Import<'_> {
         let change = meter.ratio(at).primary(new) - meter.ratio(at).primary(old);
         self.corrections(at, records)
             .iter()
-            .any(|it| match it.change {
+            .any(|correction| match correction.change {
                 MeteringChange::Readings {
                     meter,
                     before,
@@ -148,7 +154,8 @@ impl Import<'_> {
                     ..
                 } => {
                     (meter, removed) == (self.meter, 1)
-                        && (it.first..=it.last).contains(&at.max(it.first.min(at.next())))
+                        && (correction.first..=correction.last)
+                            .contains(&at.max(correction.first.min(at.next())))
                         && change != 0
                         && i128::from(before.0) - i128::from(after.0) == change
                 }
@@ -183,12 +190,14 @@ impl Import<'_> {
         let entered = self
             .corrections(at, records)
             .into_iter()
-            .filter_map(|it| match it.change {
+            .filter_map(|correction| match correction.change {
                 MeteringChange::Demand { watts }
-                    if (it.point, LocalMonth::of(it.first, self.park.offset()))
-                        == (Some(point), month) =>
+                    if (
+                        correction.point,
+                        LocalMonth::of(correction.first, self.park.offset()),
+                    ) == (Some(point), month) =>
                 {
-                    Some((it.event, watts))
+                    Some((correction.event, watts))
                 }
                 _ => None,
             });

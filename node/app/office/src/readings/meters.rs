@@ -321,13 +321,19 @@ fn by_tenant(
             .map(|it| it.point.id),
     );
     let at = series.values.readings().last()?;
-    let mut meters = registry.billing.as_ref()?.meters.iter().filter(|it| {
-        // A reading at a handover concerns the tenants on both sides of it.
-        [at, at.next()]
-            .iter()
-            .any(|at| it.point(*at).is_some_and(|id| own.contains(&id)))
-            && kinds.get(&it.meter).copied().map(is_use) == Some(series.kind.is_none_or(is_use))
-    });
+    let mut meters = registry
+        .billing
+        .as_ref()?
+        .meters
+        .iter()
+        .filter(|installed| {
+            // A reading at a handover concerns the tenants on both sides of it.
+            [at, at.next()]
+                .iter()
+                .any(|at| installed.point(*at).is_some_and(|id| own.contains(&id)))
+                && kinds.get(&installed.meter).copied().map(is_use)
+                    == Some(series.kind.is_none_or(is_use))
+        });
     meters
         .next()
         .map(|it| it.meter)

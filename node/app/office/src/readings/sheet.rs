@@ -32,7 +32,7 @@ pub fn blank(park: Park<'_>, records: &dyn Records) -> Sheet {
     let setup = |id| park.installed(id).map(|it| it.setup(park.now));
     let has_bands = meters
         .iter()
-        .any(|it| setup(it.id).is_some_and(|it| !it.windows.is_empty()));
+        .any(|meter| setup(meter.id).is_some_and(|it| !it.windows.is_empty()));
     let width = HEADINGS.len() - if has_bands { 0 } else { BANDS };
 
     let rows = meters.into_iter().map(|meter| {

@@ -102,8 +102,8 @@ impl Comparison<'_> {
             .filter(|it| it.energy_wh >= 0)?;
 
         // The ledger may have readings within the sheet's period.
-        let is_month_before = |it: &&Reading| {
-            let length = to.interval.0 - it.interval.0;
+        let is_month_before = |earlier: &&Reading| {
+            let length = to.interval.0 - earlier.interval.0;
             MONTH_DAYS.contains(&(length / DAY))
                 && (length.is_multiple_of(DAY) || known.registers.len() < DAY as usize)
         };

@@ -59,9 +59,9 @@ pub fn reconcile_drafts(
 
 fn has_trades(bill: &Bill) -> bool {
     use LineKind::*;
-    bill.lines.iter().any(|it| {
+    bill.lines.iter().any(|line| {
         matches!(
-            it.kind,
+            line.kind,
             ForwardBought
                 | ForwardSold
                 | Shortfall

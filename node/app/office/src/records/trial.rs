@@ -76,9 +76,10 @@ pub fn trial_with(
             let records = LedgerRecords::new(rehearsal.ledger(), after);
             derived = derive::due(after, &records);
         }
-        derived.retain(|it| {
-            actions.extend(it.actions.iter().cloned());
-            it.actions
+        derived.retain(|pending| {
+            actions.extend(pending.actions.iter().cloned());
+            pending
+                .actions
                 .iter()
                 .all(|it| rehearsal.submit(Role::Registrar, it.clone(), now).is_ok())
         });
@@ -225,7 +226,7 @@ fn compare(
             [&before, &after].map(|all| all.reconciled.iter().find(|it| it.month == month));
         let [old_margin, new_margin] =
             [old, new].map(|it| round_to_fen(it?.money.kept()?.0.into()));
-        let [old_own, new_own] = [old, new].map(|it| it.map_or(0, |it| it.money.own_use.0));
+        let [old_own, new_own] = [old, new].map(|month| month.map_or(0, |it| it.money.own_use.0));
         let billed = billed.saturating_sub(new_own.saturating_sub(old_own));
         if old_margin != new_margin || new_margin.is_none() && billed != 0 {
             effect.landlord.push(ResultChange {

@@ -193,7 +193,7 @@ impl Examiner<'_> {
                 customer
                     .iter()
                     .flat_map(|it| &it.entries)
-                    .filter_map(|it| match &it.kind {
+                    .filter_map(|entry| match &entry.kind {
                         EntryKind::Note(issued) => Some(&issued.note),
                         _ => None,
                     });
@@ -264,8 +264,9 @@ impl Examiner<'_> {
             return self.affects(self.start_of(month), Impact::Addition);
         }
         self.affects(self.start_of(month), Impact::Replacement);
-        let amounts = |it: &GridLines| {
-            [it.power_factor, it.overrun, it.exports].map(|it| shown::yuan(it.0.into()))
+        let amounts = |charges: &GridLines| {
+            [charges.power_factor, charges.overrun, charges.exports]
+                .map(|it| shown::yuan(it.0.into()))
         };
         let pairs = amounts(&old).into_iter().zip(amounts(lines));
         for (label, (old, new)) in utility_bill::item_labels().into_iter().zip(pairs) {
@@ -290,10 +291,13 @@ impl Examiner<'_> {
         };
         let lines = crate::plan::utility_lines::recorded(month, self.park);
         let facts = |bill| utility_bill::facts(bill, &lines);
-        let new = self.statements.iter().find_map(|it| match it {
-            Statement::UtilityBill(own, bill) if *own == month => Some(facts(bill)),
-            _ => None,
-        });
+        let new = self
+            .statements
+            .iter()
+            .find_map(|statement| match statement {
+                Statement::UtilityBill(own, bill) if *own == month => Some(facts(bill)),
+                _ => None,
+            });
         for (index, (label, old)) in facts(&old).into_iter().enumerate() {
             self.change(label, old, new.as_ref().map_or(ABSENT, |it| &it[index].1));
         }
@@ -304,10 +308,12 @@ impl Examiner<'_> {
     }
 
     fn transfers(&self) -> impl Iterator<Item = &Transfer> {
-        self.statements.iter().filter_map(|it| match it {
-            Statement::Payment(transfer) => Some(transfer),
-            _ => None,
-        })
+        self.statements
+            .iter()
+            .filter_map(|statement| match statement {
+                Statement::Payment(transfer) => Some(transfer),
+                _ => None,
+            })
     }
 
     fn reverses(&self, old: &Payment) -> bool {
@@ -400,19 +406,19 @@ impl Examiner<'_> {
     ) -> Result<(), Refusal> {
         let (number, dated) = payment::split(&transfer.reference);
         let date: Date = dated.unwrap_or(self.park.today());
-        let is_similar = |it: &&&Payment| {
-            it.is_effective()
-                && !it.is_opening()
-                && it.amount == transfer.amount
-                && it.date.since(date).abs() <= TYPING_DELAY_DAYS
+        let is_similar = |payment: &&&Payment| {
+            payment.is_effective()
+                && !payment.is_opening()
+                && payment.amount == transfer.amount
+                && payment.date.since(date).abs() <= TYPING_DELAY_DAYS
         };
-        let describe = |it: &Payment| {
+        let describe = |payment: &Payment| {
             tr!(
                 "A similar payment is recorded: {0}, {1} on {2}, number {3}.",
                 payer.name,
-                shown::amount(it.amount),
-                it.date,
-                it.reference
+                shown::amount(payment.amount),
+                payment.date,
+                payment.reference
             )
         };
         let similar = || standing.iter().filter(is_similar);

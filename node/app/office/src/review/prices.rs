@@ -245,7 +245,8 @@ impl Examiner<'_> {
             .billing
             .as_ref()
             .map(|it| it.terms_at(from));
-        let uplifts = |it: &BillingTerms| [it.loss_bp, it.average.map_or(0, |it| it.uplift_bp)];
+        let uplifts =
+            |lease: &BillingTerms| [lease.loss_bp, lease.average.map_or(0, |it| it.uplift_bp)];
         for (old, new) in old
             .as_ref()
             .map_or([0; 2], uplifts)
@@ -304,7 +305,7 @@ impl Examiner<'_> {
     /// A lease's price in words. Its tariff may be new in this plan.
     fn price_text(&self, id: TariffId, from: DeliveryInterval) -> String {
         let registry = self.park.registry;
-        let records = self.plan.actions.iter().filter_map(|it| match it {
+        let records = self.plan.actions.iter().filter_map(|action| match action {
             Action::Record(record) => record.average_price().filter(|it| it.tariff == id),
             _ => None,
         });
@@ -312,13 +313,16 @@ impl Examiner<'_> {
         if let Some(formula) = records.chain(formula).next() {
             return leases::average(formula.uplift_bp);
         }
-        let planned = self.statements.iter().find_map(|it| match it {
-            Statement::Prices(action) => match &**action {
-                Action::SetTariff { tariff, prices, .. } if *tariff == id => prices.price_min(),
+        let planned = self
+            .statements
+            .iter()
+            .find_map(|statement| match statement {
+                Statement::Prices(action) => match &**action {
+                    Action::SetTariff { tariff, prices, .. } if *tariff == id => prices.price_min(),
+                    _ => None,
+                },
                 _ => None,
-            },
-            _ => None,
-        });
+            });
         let fixed = leases::fixed_price(id, registry, from).or(planned);
         fixed.map_or_else(|| tr!("tariff {}", id), shown::unit_price)
     }

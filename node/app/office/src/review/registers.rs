@@ -209,10 +209,13 @@ impl Examiner<'_> {
 
     /// A meter's history as it will be once the plan is signed.
     pub(super) fn planned_history(&self, meter: MeterId, period: Period) -> Option<History> {
-        let own = self.statements.iter().filter_map(|it| match it {
-            Statement::Readings(readings) if readings.meter == meter => Some(readings),
-            _ => None,
-        });
+        let own = self
+            .statements
+            .iter()
+            .filter_map(|statement| match statement {
+                Statement::Readings(readings) if readings.meter == meter => Some(readings),
+                _ => None,
+            });
         let values = MeterValues::of(&Vec::from_iter(own));
 
         let mut history = History::load_covering(meter, period, self.records)?;
@@ -297,10 +300,15 @@ impl Examiner<'_> {
     /// Compares new registers with the earlier ones, as they will be once the plan is signed.
     fn reads(&mut self, values: &MeterValues, mut history: History, is_single: bool) {
         // The history lacks a replacement of the same plan, and so the new device's start.
-        let replaced = self.statements.iter().find_map(|it| match it {
-            Statement::Restart(it) if it.meter == history.known.meter => Some(it.last.interval),
-            _ => None,
-        });
+        let replaced = self
+            .statements
+            .iter()
+            .find_map(|statement| match statement {
+                Statement::Restart(statement) if statement.meter == history.known.meter => {
+                    Some(statement.last.interval)
+                }
+                _ => None,
+            });
         let reads = values.reads.values().copied();
         let reads =
             Vec::from_iter(reads.filter(|it| replaced.is_none_or(|last| it.interval <= last)));
@@ -406,11 +414,11 @@ impl Examiner<'_> {
         let left = directory::point_at(meter, start.next(), self.park).and_then(|it| it.until);
         let left =
             left.filter(|it| is_hand_read && start.next().plus(day) < *it && it.plus(day) <= end);
-        let text = left.map(|it| {
+        let text = left.map(|day| {
             tr!(
                 "The tenant left on {}, and the meter was not read then. Enter that reading first, \
                  or the tenant may pay for later use.",
-                self.park.time(it)
+                self.park.time(day)
             )
         });
         self.raise_about(
@@ -559,12 +567,12 @@ fn cross_products(a: Ratio, b: Ratio) -> (i128, i128) {
 fn attributes(meter: MeterId, setup: &MeterSetup) -> [(String, String); 6] {
     let text = |value: Option<String>| value.unwrap_or_else(|| ABSENT.to_owned());
     let clock = |quarter: u8| format!("{:02}:{:02}", quarter / 4, quarter % 4 * 15);
-    let windows = setup.windows.iter().map(|it| {
+    let windows = setup.windows.iter().map(|window| {
         format!(
             "{} {}–{}",
-            bands::name(it.band),
-            clock(it.from_quarter),
-            clock(it.until_quarter)
+            bands::name(window.band),
+            clock(window.from_quarter),
+            clock(window.until_quarter)
         )
     });
     let mode = if setup.periodic {

@@ -170,8 +170,8 @@ fn run(park: &Park) {
             .get(&ParticipantId(0))
             .into_iter()
             .flat_map(|it| &it.lines);
-        let is_common_area = |it: &BillLine| match it.kind {
-            LineKind::GridEnergy => it.energy.0 as f64 == 1e3 * park.common(index),
+        let is_common_area = |line: &BillLine| match line.kind {
+            LineKind::GridEnergy => line.energy.0 as f64 == 1e3 * park.common(index),
             kind => kind == LineKind::CapRefund && park.shares(index),
         };
         let charged = landlord.filter(|it| it.kind.section() != Section::Sales);

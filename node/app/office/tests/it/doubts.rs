@@ -391,8 +391,8 @@ fn ordinary_month_raises_no_review_warning() {
     let mut office = Office::before_readings();
     let steps: [fn(&Office) -> Reviewed; 4] = [
         |it| it.desk().sheet("2026-12-01", [671, 7_100, 6_100]),
-        |it| {
-            it.desk()
+        |park| {
+            park.desk()
                 .payment("participant=1&amount=24800&date=2026-11-20&reference=R-1")
         },
         |it| it.desk().utility_bill("2026-11", UTILITY_BILL),
@@ -414,10 +414,10 @@ fn load_curve_is_compared_with_the_month_before_without_applying_the_ratio_again
     let curve = |first: &str, days: u64| {
         let time = |it| office.desk().park().time(super::office::at(first).plus(it));
         let start = time(0).parse::<jiff::civil::DateTime>().unwrap();
-        let rows = (0..days as i64 * 96).map(|it| {
+        let rows = (0..days as i64 * 96).map(|quarter| {
             format!(
                 "KILN,{},25\n",
-                start + jiff::SignedDuration::from_mins(15 * it)
+                start + jiff::SignedDuration::from_mins(15 * quarter)
             )
         });
         format!(

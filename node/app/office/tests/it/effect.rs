@@ -26,7 +26,8 @@ fn sign_and_compare(office: &mut Office, reviewed: &Reviewed) {
             let [old, new] = desks.each_ref().map(|it| it.billed(id, name));
             let mut all = reviewed.effect().bills.iter();
             let previewed = all.find(|it| (it.participant, it.month) == (id, month(name)));
-            let previewed = previewed.map(|it| [it.old, it.new].map(|it| shown::yuan(it.0.into())));
+            let previewed =
+                previewed.map(|change| [change.old, change.new].map(|it| shown::yuan(it.0.into())));
             assert_eq!(
                 previewed,
                 (old != new).then_some([old, new]),

@@ -711,8 +711,8 @@ impl OfficeView<'_> {
         let customer = self.customers.iter().find(|it| it.name == name).unwrap();
         let draft =
             draft::calculate(self.office.state(), Extent::default()).of_participant(customer.id);
-        let bills = draft.months.iter().filter_map(|it| {
-            let source = BillSource::select(customer, it.status.month, Some(&draft), park)?;
+        let bills = draft.months.iter().filter_map(|month| {
+            let source = BillSource::select(customer, month.status.month, Some(&draft), park)?;
             source.bill(None, park)
         });
         let mut bills = Vec::from_iter(bills);

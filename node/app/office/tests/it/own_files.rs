@@ -395,7 +395,9 @@ fn year_imported_in_overlapping_files_gives_the_same_bills_as_one_file() {
             .months
             .into_iter()
             .take(12);
-        Vec::from_iter(months.map(|it| Vec::from_iter(it.bills.into_iter().map(|it| it.1.total.0))))
+        Vec::from_iter(
+            months.map(|month| Vec::from_iter(month.bills.into_iter().map(|it| it.1.total.0))),
+        )
     };
     for seed in seeds(0..1) {
         let mut random = Random(seed);
@@ -463,11 +465,11 @@ fn english_and_chinese_time_of_use_headers_give_the_same_readings() {
         "总示数(kWh),峰(kWh),平(kWh),谷(kWh)",
         "register (kWh),peak (kWh),flat (kWh),valley (kWh)",
     ]
-    .map(|it| {
+    .map(|header| {
         let parsed = parse(
             Kind::Readings,
             &[],
-            &format!("meter,date,{it}\nA,2026-12-01,9,2,3,4\n"),
+            &format!("meter,date,{header}\nA,2026-12-01,9,2,3,4\n"),
         );
         assert!(parsed.stop.is_none(), "{:?}", parsed.stop);
         parsed.series[0].reads.clone()

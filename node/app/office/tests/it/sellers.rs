@@ -128,10 +128,10 @@ fn reading_correction_issues_a_note_only_to_the_tenant_whose_meter_was_misread()
     let journal = serde_json::to_value(&journal).unwrap();
     let lines = journal["vat_invoices"].as_array().unwrap().iter();
     let own = lines.filter(|it| it["participant"] == MILL.0);
-    let own = Vec::from_iter(own.map(|it| {
+    let own = Vec::from_iter(own.map(|row| {
         (
-            it["document"].as_str().unwrap(),
-            it["gross"].as_i64().unwrap(),
+            row["document"].as_str().unwrap(),
+            row["gross"].as_i64().unwrap(),
         )
     }));
     assert_eq!(

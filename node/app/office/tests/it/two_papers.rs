@@ -154,7 +154,7 @@ fn approve(office: &mut Office, truth: &Truth, index: usize, place: &str) {
     let collected: f64 = truth.bills(index).values().sum();
     let is_loss = collected < truth.utility_bill(index).total;
     let mut warnings = office.desk().warnings(&name);
-    warnings.retain(|it| match &*it.code {
+    warnings.retain(|warning| match &*warning.code {
         "money.margin" => !is_loss,
         "draft.old_prices" => truth.story.choices[index].prices,
         _ => true,

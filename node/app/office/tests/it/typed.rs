@@ -256,7 +256,7 @@ fn rules_upgrade_previews_changed_bills_and_bill_shows_the_sub_meter_deduction()
 fn a_utility_bill_is_entered_with_its_purchases_and_its_export_payment() {
     let query = "imported=33000&exported=14000&purchases=26400&exports=5600";
     let reviewed = Office::new().desk().utility_bill("2026-11", query);
-    let amount = reviewed.actions().iter().find_map(|it| match it {
+    let amount = reviewed.actions().iter().find_map(|action| match action {
         Action::RecordUtilityBill { bill, .. } => Some(bill.amount),
         _ => None,
     });

@@ -77,9 +77,9 @@ pub fn notices(notices: Result<&Notices, &Refusal>, customers: &[Customer]) -> C
     let subtitle =
         tr!("They ask for payment before the month closes, once a bill's readings are in.");
     let list = |notices: &Notices| {
-        let is_billed = |it: &&Customer| {
+        let is_billed = |id: &&Customer| {
             let mut bills = notices.draft.months.iter().flat_map(|month| &month.bills);
-            notices.includes(it) && bills.any(|draft| draft.bill.participant == it.id)
+            notices.includes(id) && bills.any(|draft| draft.bill.participant == id.id)
         };
         let count = customers.iter().filter(is_billed).count();
         let withheld = customers

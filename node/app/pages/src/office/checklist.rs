@@ -262,8 +262,9 @@ impl Checklist<'_> {
             .draft()
             .filter(|it| it.status.state != MonthState::Running);
         let ended = ended.filter(|_| !self.park.registry.meters.is_empty());
-        let missing = ended.map(|it| {
-            it.flags
+        let missing = ended.map(|month| {
+            month
+                .flags
                 .iter()
                 .filter_map(|flag| meter(flag.kind))
                 .collect::<BTreeSet<_>>()

@@ -47,9 +47,9 @@ pub fn list(
 ) -> Content {
     let mut all = Vec::from_iter(rows(customers, unconfirmed, park).into_values());
     all.sort_by_key(|it| Reverse((it.is_repeated, it.entry)));
-    let text = |it: &PaymentRow<'_>| {
-        let tenant = park.name(it.participant).unwrap_or_default();
-        format!("{tenant} {} {}", it.number, it.date)
+    let text = |payment: &PaymentRow<'_>| {
+        let tenant = park.name(payment.participant).unwrap_or_default();
+        format!("{tenant} {} {}", payment.number, payment.date)
     };
     let list = listing(&all, fields, text, |rows| {
         html! { ul.rows.tasks { @for one in rows { (row(one, park)) } } }

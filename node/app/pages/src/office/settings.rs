@@ -112,9 +112,9 @@ fn park_prices(park: Park<'_>) -> Markup {
 }
 
 fn holidays(park: Park<'_>) -> Markup {
-    let rows = park.registry.calendars.iter().map(|it| {
-        let days = tr!("{n} holiday" | "{n} holidays" % it.holidays.len());
-        (it.year.to_string(), days)
+    let rows = park.registry.calendars.iter().map(|calendar| {
+        let days = tr!("{n} holiday" | "{n} holidays" % calendar.holidays.len());
+        (calendar.year.to_string(), days)
     });
 
     html! { section #holidays {

@@ -148,9 +148,9 @@ pub(super) fn render(
     let order = fields
         .get("sort")
         .unwrap_or(if show.is_empty() { "name" } else { "overdue" });
-    rows.retain(|it| match show {
-        "unpaid" => it.owes() > 0,
-        "overdue" => it.overdue() > 0,
+    rows.retain(|row| match show {
+        "unpaid" => row.owes() > 0,
+        "overdue" => row.overdue() > 0,
         _ => true,
     });
     rows.sort_by_cached_key(|it| it.name.to_lowercase());

@@ -220,10 +220,10 @@ fn months(year: &Year) -> Markup {
 }
 
 fn slots(year: &Year) -> Vec<Slot> {
-    let slot = |it: &YearMonth| Slot {
-        title: month_name(it.month),
-        tick: Some((it.month.0 % 12 + 1).to_string()),
-        link: Some(address(it.month)),
+    let slot = |month: &YearMonth| Slot {
+        title: month_name(month.month),
+        tick: Some((month.month.0 % 12 + 1).to_string()),
+        link: Some(address(month.month)),
         ..Slot::default()
     };
     year.months.iter().map(slot).collect()

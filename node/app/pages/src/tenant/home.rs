@@ -235,11 +235,16 @@ fn latest(page: &Home) -> Markup {
         grid_w: watts(grid),
         park_w: None,
     };
-    let measured = page.measured.map(|it| {
-        let flows = flows(it.load.0, it.generation.0, -it.stored.0, it.net_import().0);
+    let measured = page.measured.map(|latest| {
+        let flows = flows(
+            latest.load.0,
+            latest.generation.0,
+            -latest.stored.0,
+            latest.net_import().0,
+        );
         let period = Period::of(
             Span::Interval,
-            it.interval,
+            latest.interval,
             page.day.period.utc_offset_minutes,
         );
         (period, flow::unsettled(&flows), false)

@@ -161,13 +161,16 @@ impl Range<'_> {
 }
 
 fn ranges(account: &Account, point: PointId) -> Vec<Range<'_>> {
-    let kind = |it: &OpenOrder| {
-        let event = it.order.rsplit_once('-').map(|(event, _)| event.to_owned());
+    let kind = |open: &OpenOrder| {
+        let event = open
+            .order
+            .rsplit_once('-')
+            .map(|(event, _)| event.to_owned());
         (
             event,
-            it.side as u8,
-            it.limit,
-            account.firm.contains(&it.interval),
+            open.side as u8,
+            open.limit,
+            account.firm.contains(&open.interval),
         )
     };
     let mut orders: Vec<_> = account

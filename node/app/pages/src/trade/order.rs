@@ -52,11 +52,15 @@ pub(super) fn card(
         )
     });
     let expected = pool.expected(first, &account.registry, &account.genesis);
-    let advice = expected.map(|it| {
+    let advice = expected.map(|forecast| {
         tr!(
             "Without an order, the pool is expected to trade at {}. An order gives you a firm \
              price and priority.",
-            tr!("{0} ({1})", shown::price(it.price), it.source.text())
+            tr!(
+                "{0} ({1})",
+                shown::price(forecast.price),
+                forecast.source.text()
+            )
         )
     });
     let hints = hint

@@ -47,10 +47,10 @@ pub(super) fn replaces_metering(
 ) -> bool {
     match own.change {
         MeteringChange::Readings { removed: 0, .. } => false,
-        MeteringChange::Demand { .. } => all.corrections.iter().any(|it| {
-            matches!(it.change, MeteringChange::Demand { .. })
-                && (it.point, it.first) == (own.point, own.first)
-                && it.event < own.event
+        MeteringChange::Demand { .. } => all.corrections.iter().any(|correction| {
+            matches!(correction.change, MeteringChange::Demand { .. })
+                && (correction.point, correction.first) == (own.point, own.first)
+                && correction.event < own.event
         }),
         _ => !is_derived(own, registry),
     }
@@ -70,10 +70,10 @@ pub(super) fn replaces_terms(
         .filter(|it| it.point.participant == all.participant);
     let registered = |it: &&Backdated| it.action == "register_point";
     let registrations = || all.backdated.iter().filter(registered);
-    let is_repeated = all.backdated.iter().any(|it| {
-        (&it.action, it.point) == (&own.action, own.point)
-            && it.event < own.event
-            && (it.first == own.first || it.action == "end_point")
+    let is_repeated = all.backdated.iter().any(|other| {
+        (&other.action, other.point) == (&own.action, own.point)
+            && other.event < own.event
+            && (other.first == own.first || other.action == "end_point")
     });
     // Terms set before any of the tenant's points was registered are initial terms, not a change.
     if registrations().count() == points.clone().count()
@@ -119,9 +119,9 @@ pub(super) fn replaces_terms(
             !is_derived && (is_repeated || has_earlier(versions.map(|it| it.0).collect()))
         }
         // Only trades and sales have the feed-in, export and wheeling prices.
-        "set_terms" => has(invoice, |it| {
-            it.section() == Section::Sales
-                || (LineKind::SupplyBought..=LineKind::Wheeling).contains(&it)
+        "set_terms" => has(invoice, |line| {
+            line.section() == Section::Sales
+                || (LineKind::SupplyBought..=LineKind::Wheeling).contains(&line)
         }),
         "set_month_close" => {
             has(invoice, |it| matches!(it, LineKind::Demand | LineKind::Fee)) || is_repeated

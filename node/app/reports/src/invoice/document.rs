@@ -361,12 +361,12 @@ impl Bill {
             .covers
             .iter()
             .filter(|_| self.account.is_none());
-        all.extend(covers.map(|it| {
+        all.extend(covers.map(|covered| {
             tr!(
                 "{0}: {1} (entry {2})",
-                charge_name(it.kind),
-                shown::amount(it.amount),
-                it.leaf
+                charge_name(covered.kind),
+                shown::amount(covered.amount),
+                covered.leaf
             )
         }));
         let deduction = self

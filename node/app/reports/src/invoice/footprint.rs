@@ -71,9 +71,9 @@ impl Bill {
             return;
         }
 
-        self.purchases = self.settled.as_ref().map(|it| Purchases {
-            received: it.usage.received(),
-            total: it.usage.purchased(),
+        self.purchases = self.settled.as_ref().map(|settled| Purchases {
+            received: settled.usage.received(),
+            total: settled.usage.purchased(),
         });
         if self.is_hand_read() {
             let traded = self.traded();

@@ -185,10 +185,10 @@ impl Bill {
         let calculation = |tariff| {
             leases.average(tariff)?;
             let price = fixed_price(tariff, registry, last);
-            let applied = leases.average_prices.iter().rfind(|it| {
-                it.tariff == tariff
-                    && it.price() == price
-                    && it.inputs.is_some_and(|it| it.month == self.month())
+            let applied = leases.average_prices.iter().rfind(|average| {
+                average.tariff == tariff
+                    && average.price() == price
+                    && average.inputs.is_some_and(|it| it.month == self.month())
             });
             Some(applied.copied())
         };

@@ -190,11 +190,11 @@ impl Bill {
                     .registers_from
                     .is_some_and(|it| it <= meter.first)
                 && shares.all(|it| it.point != meter.point || it.entered_w.is_none())
-                && charges.any(|it| {
-                    it.point == meter.point
-                        && it.demand.0 != 0
+                && charges.any(|charge| {
+                    charge.point == meter.point
+                        && charge.demand.0 != 0
                         && (meter.first < self.period.0
-                            || (meter.first..=meter.last).contains(&it.at))
+                            || (meter.first..=meter.last).contains(&charge.at))
                 })
         };
         let sentence = |meter: &BilledMeter| {
@@ -285,7 +285,7 @@ impl Bill {
         });
         for point in &self.invoice.points {
             let share =
-                details.and_then(|it| it.occupancy.iter().find(|it| it.point == point.point));
+                details.and_then(|known| known.occupancy.iter().find(|it| it.point == point.point));
             let is_estimated = match details {
                 Some(_) => self
                     .meters()
@@ -332,8 +332,8 @@ impl Bill {
 
     /// What the office changed before the month closed.
     pub(super) fn correction_remarks(&self) -> Vec<String> {
-        let metering = self.corrections.iter().map(|it| {
-            let change = match it.change {
+        let metering = self.corrections.iter().map(|correction| {
+            let change = match correction.change {
                 MeteringChange::Readings {
                     meter,
                     before: WattHours::ZERO,
@@ -370,23 +370,23 @@ impl Bill {
                 MeteringChange::Demand { watts } => {
                     tr!("Maximum demand entered as {} kW", shown::kwh(watts.into()))
                 }
-                _ => tr!("Meter details changed from {}", self.time(it.first)),
+                _ => tr!("Meter details changed from {}", self.time(correction.first)),
             };
-            (change, &it.reason, it.event)
+            (change, &correction.reason, correction.event)
         });
-        let backdated = self.backdated.iter().map(|it| {
-            let change = match it.point {
+        let backdated = self.backdated.iter().map(|backdated| {
+            let change = match backdated.point {
                 Some(point) => tr!(
                     "Point {0} changed retroactively from {1}",
                     point.0,
-                    self.time(it.first)
+                    self.time(backdated.first)
                 ),
                 None => tr!(
                     "Prices or terms changed retroactively from {}",
-                    self.time(it.first)
+                    self.time(backdated.first)
                 ),
             };
-            (change, &it.reason, it.event)
+            (change, &backdated.reason, backdated.event)
         });
         // Changes of one kind with one reason share a remark.
         let mut remarks: Vec<((String, &String), Vec<String>)> = Vec::new();

@@ -32,12 +32,17 @@ impl NoteShare {
             .billing
             .as_ref()?
             .bill;
-        let notes = customer.entries.iter().filter_map(|it| match &it.kind {
-            EntryKind::Note(own) if it.leaf <= entry.leaf && own.note.month == note.month => {
-                Some(&own.note)
-            }
-            _ => None,
-        });
+        let notes = customer
+            .entries
+            .iter()
+            .filter_map(|other| match &other.kind {
+                EntryKind::Note(own)
+                    if other.leaf <= entry.leaf && own.note.month == note.month =>
+                {
+                    Some(&own.note)
+                }
+                _ => None,
+            });
 
         let noted = notes
             .flat_map(|it| &it.lines)

@@ -104,12 +104,12 @@ impl Grounds {
                 shown::price(price?)
             ))
         });
-        let basic = self.basic_charge.map(|it| {
-            let amount = shown::short_kwh(it.watts.into());
-            if it.is_capacity {
-                tr!("{0} kVA at {1} CNY/kVA", amount, shown::price(it.price))
+        let basic = self.basic_charge.map(|charge| {
+            let amount = shown::short_kwh(charge.watts.into());
+            if charge.is_capacity {
+                tr!("{0} kVA at {1} CNY/kVA", amount, shown::price(charge.price))
             } else {
-                tr!("{0} kW at {1} CNY/kW", amount, shown::price(it.price))
+                tr!("{0} kW at {1} CNY/kW", amount, shown::price(charge.price))
             }
         });
         prices.chain(basic).collect()

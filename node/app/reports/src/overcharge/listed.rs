@@ -71,12 +71,12 @@ fn add_listed_changes(
                 let [before, after] = [Some(old), new.as_ref()].map(|bill| {
                     bill.map_or_else(
                         || tr!("not recorded"),
-                        |it| {
+                        |recorded| {
                             tr!(
                                 "No. {0}, {1} for {2}",
-                                it.reference,
-                                shown::amount(it.amount),
-                                shown::energy(it.imported)
+                                recorded.reference,
+                                shown::amount(recorded.amount),
+                                shown::energy(recorded.imported)
                             )
                         },
                     )

@@ -71,7 +71,7 @@ impl MonthFlows {
             surpluses.push((place, energy(surplus)));
         }
 
-        let energy = |it: Observed<i128>| it.value().map(|it| WattHours(narrow(it)));
+        let energy = |figure: Observed<i128>| figure.value().map(|it| WattHours(narrow(it)));
         let on_site = account.total.used_on_site.map(|it| -i128::from(it.0));
         let shared = figures.generated + on_site + figures.exported.map(|it| -it);
         let shared = energy(shared.map(|it| it.max(0)));

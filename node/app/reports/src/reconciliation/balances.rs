@@ -115,14 +115,14 @@ pub(super) fn receivables(report: &ReconciliationReport<'_>) -> Table {
         tr!(">Receipts"),
         tr!(">Closing debt"),
     ]);
-    let amounts = |it: &Receivable| {
+    let amounts = |balance: &Receivable| {
         [
-            it.opening,
-            it.bills,
-            it.notes,
-            it.payouts,
-            it.receipts,
-            it.closing,
+            balance.opening,
+            balance.bills,
+            balance.notes,
+            balance.payouts,
+            balance.receipts,
+            balance.closing,
         ]
         .map(|it| i128::from(it.0))
     };

@@ -88,9 +88,9 @@ pub(super) fn cause(input: Option<MissingInput>, month: &Reconciliation) -> Stri
     let overcharge = month.overcharge.as_ref();
     let is_held =
         overcharge.is_none_or(|it| it.obstacles.contains(&OverchargeObstacle::WholeMonth));
-    let is_unsettled = |it: &Check| {
-        it.missing == Some(input)
-            && (it.code == CheckCode::Identity || it.code == CheckCode::Losses && is_held)
+    let is_unsettled = |check: &Check| {
+        check.missing == Some(input)
+            && (check.code == CheckCode::Identity || check.code == CheckCode::Losses && is_held)
     };
 
     match input {
@@ -144,7 +144,7 @@ fn value_text(check: &Check, month: &Reconciliation) -> String {
         .overcharge
         .as_ref()
         .and_then(|it| it.energy_comparison);
-    let balance = balance.filter(|it| it.flows.is_some_and(|it| it.exported.is_some()));
+    let balance = balance.filter(|compared| compared.flows.is_some_and(|it| it.exported.is_some()));
     let losses = balance.map(|it| WattHours(it.supplied.0.saturating_sub(it.billed.0)));
     let losses = losses.or(month.energy.losses);
     match (check.code, check.part) {
@@ -240,8 +240,8 @@ fn value_text(check: &Check, month: &Reconciliation) -> String {
             amount
         ),
         (CheckCode::Ratio, _) => {
-            let [new, old, _] = all(|it| {
-                shown::fixed(it, 3)
+            let [new, old, _] = all(|value| {
+                shown::fixed(value, 3)
                     .trim_end_matches('0')
                     .trim_end_matches('.')
                     .to_owned()

@@ -45,13 +45,13 @@ impl Report for Account {
             table.row([tr!("* not posted yet"), shown::yuan(current.unposted)]);
         }
         document.table(table);
-        document.notes(self.position.map(|it| {
-            let position = shown::amount(it.position);
-            let unbilled = shown::amount(it.unbilled);
+        document.notes(self.position.map(|owed| {
+            let position = shown::amount(owed.position);
+            let unbilled = shown::amount(owed.unbilled);
             tr!(
                 "Account position at {0}: {1}, after {2} of charges that are not yet \
                  posted.",
-                moment::minute_text(it.calculated_ms, offset),
+                moment::minute_text(owed.calculated_ms, offset),
                 position,
                 unbilled
             )

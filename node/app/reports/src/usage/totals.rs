@@ -167,9 +167,12 @@ impl Settled {
         let (terms, pool_price) = self.prices.filter(|_| charges.iter().any(is_order))?;
         let line = &self.line.last()?.line;
         let retail = self.line.retail;
-        let is_traded = |it: &&Charge| {
-            let is_pooled = matches!(it.kind, Kind::PoolBought | Kind::PoolSold | Kind::Wheeling);
-            is_order(it) || is_pooled || matches!(it.kind, Kind::Shortfall | Kind::Excess)
+        let is_traded = |line: &&Charge| {
+            let is_pooled = matches!(
+                line.kind,
+                Kind::PoolBought | Kind::PoolSold | Kind::Wheeling
+            );
+            is_order(line) || is_pooled || matches!(line.kind, Kind::Shortfall | Kind::Excess)
         };
         let mut paid: i128 = charges.iter().filter(is_traded).map(|it| it.amount).sum();
         let energy = Energy::of(line);
@@ -254,10 +257,10 @@ impl Totals {
             });
             weighed.collect()
         };
-        let by_energy = weights(&|it| match (change.used.0, change.generated.0) {
-            (0, 0) => it.day.used.0.saturating_add(it.generated),
-            (0, _) => it.generated,
-            _ => it.day.used.0,
+        let by_energy = weights(&|total| match (change.used.0, change.generated.0) {
+            (0, 0) => total.day.used.0.saturating_add(total.generated),
+            (0, _) => total.generated,
+            _ => total.day.used.0,
         });
         let parts = if by_energy.iter().any(|(_, weight)| *weight > 0) {
             change.divide(&by_energy)

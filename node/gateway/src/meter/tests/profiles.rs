@@ -92,16 +92,16 @@ async fn read(profile: &str, direction: Direction, behavior: Behavior) -> Vec<Sn
     let states =
         values.map(|[own, other, watts]| state(direction, [OPENING + own, OPENING + other, watts]));
     if messages(profile, [0; 3]).is_some() {
-        let sent = states.map(|it| {
+        let sent = states.map(|state| {
             [
-                it.registers[0].energy.0,
-                it.registers[1].energy.0,
-                it.power_w.unwrap(),
+                state.registers[0].energy.0,
+                state.registers[1].energy.0,
+                state.power_w.unwrap(),
             ]
         });
         return sent
-            .map(|it| {
-                published(profile, &messages(profile, it).unwrap())
+            .map(|state| {
+                published(profile, &messages(profile, state).unwrap())
                     .unwrap()
                     .unwrap()
             })
@@ -218,9 +218,13 @@ async fn check(profile: &str, direction: Direction) {
             outcome.signed()
         );
     }
-    let caught_up = run(|it| {
+    let caught_up = run(|minute| {
         [
-            used(if (60..120).contains(&it) { 60 } else { it }),
+            used(if (60..120).contains(&minute) {
+                60
+            } else {
+                minute
+            }),
             0,
             24_000,
         ]
@@ -250,9 +254,9 @@ async fn every_profile_holds_back_faulty_readings_or_is_documented_as_unchecked(
         for direction in [Direction::Import, Direction::Export, Direction::Generation] {
             checks.spawn(async move {
                 let first = &read(profile, direction, HEALTHY[0].1).await[0];
-                let is_listed = unchecked.lines().any(|it| {
-                    it.contains(&format!("`{profile}`"))
-                        && it.contains(crate::device_output::name(direction))
+                let is_listed = unchecked.lines().any(|line| {
+                    line.contains(&format!("`{profile}`"))
+                        && line.contains(crate::device_output::name(direction))
                 });
                 if first.register(direction).is_some() {
                     assert_eq!(

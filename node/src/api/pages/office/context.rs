@@ -180,7 +180,7 @@ impl OfficeContext {
     ) -> Option<CheckedForm> {
         let mut form = task::check(fields, self.park(), &mut records)?;
         let actions = form.reviewed().map_or(&[][..], |it| it.actions());
-        let notes = actions.iter().filter_map(|it| match it {
+        let notes = actions.iter().filter_map(|action| match action {
             Action::IssueNote(note) => Some(note),
             _ => None,
         });

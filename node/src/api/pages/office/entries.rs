@@ -45,9 +45,9 @@ pub(super) async fn demand(context: OfficeContext) -> Page {
             let is_in_round = || {
                 directory::meters(park, &context.records())
                     .values()
-                    .any(|it| {
-                        it.is_manual
-                            && park.installed(it.id).is_some_and(|it| {
+                    .any(|meter| {
+                        meter.is_manual
+                            && park.installed(meter.id).is_some_and(|it| {
                                 it.points.iter().any(|(_, point)| *point == row.point.id)
                             })
                     })

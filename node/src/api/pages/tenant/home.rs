@@ -119,10 +119,10 @@ pub(in crate::api::pages) async fn page(
         has_solar: kinds.contains(&MeterKind::Generation),
         has_battery: kinds.contains(&MeterKind::Discharge),
         can_enroll: readings.is_none()
-            && active.iter().any(|it| {
-                !it.enrolled
-                    && it.scheduled.is_none()
-                    && has_counterparty(it, account.settled, &account.registry)
+            && active.iter().any(|point| {
+                !point.enrolled
+                    && point.scheduled.is_none()
+                    && has_counterparty(point, account.settled, &account.registry)
             }),
         customer: account.customer,
     };

@@ -75,15 +75,24 @@ pub(super) struct Judgment {
 impl ClosedMonth<'_> {
     pub(super) fn judge_energy(&self) -> Judgment {
         let all = Neighborhood::of(self);
-        let balances = all.windows.iter().filter_map(|it| all.balance(it));
-        let balance = balances.min_by_key(|it| {
-            let losses = it.losses().share_of(it.supply);
-            (it.exported.is_none(), losses.margin_to_clear() / 100)
+        let balances = all.windows.iter().filter_map(|window| all.balance(window));
+        let balance = balances.min_by_key(|candidate| {
+            let losses = candidate.losses().share_of(candidate.supply);
+            (candidate.exported.is_none(), losses.margin_to_clear() / 100)
         });
 
         let compare = |part| {
-            let all = all.windows.iter().filter_map(|it| all.compare(it, part));
-            all.min_by_key(|it| it.difference().share_of(it.turnover).margin_to_clear() / 100)
+            let all = all
+                .windows
+                .iter()
+                .filter_map(|window| all.compare(window, part));
+            all.min_by_key(|comparison| {
+                comparison
+                    .difference()
+                    .share_of(comparison.turnover)
+                    .margin_to_clear()
+                    / 100
+            })
         };
         Judgment {
             balance,
@@ -97,9 +106,9 @@ impl<'a> Neighborhood<'a> {
     /// Two months on either side give the days that a window with one neighbor lacks. A first
     /// period may overlap the month before it, so the two are never joined.
     fn of(own: &'a ClosedMonth<'a>) -> Neighborhood<'a> {
-        let fits = |it: &ClosedMonth<'_>| it.is_itemized() && own.is_itemized();
+        let fits = |other: &ClosedMonth<'_>| other.is_itemized() && own.is_itemized();
         let mut months = Vec::<ClosedMonth<'_>>::new();
-        for earlier in (1..=2).map_while(|it| own.earlier(it).filter(fits)) {
+        for earlier in (1..=2).map_while(|count| own.earlier(count).filter(fits)) {
             if months.last().unwrap_or(own).has_uncertain_start() {
                 break;
             }
@@ -110,7 +119,7 @@ impl<'a> Neighborhood<'a> {
         months.push(*own);
         months.extend(
             own.later()
-                .filter(|it| fits(it) && !it.has_uncertain_start()),
+                .filter(|month| fits(month) && !month.has_uncertain_start()),
         );
 
         let runs = [(0, 0), (1, 0), (0, 1), (1, 1)].into_iter();
@@ -128,10 +137,12 @@ impl<'a> Neighborhood<'a> {
             };
             let main_days = own
                 .iter()
-                .map(|it| it.read_main_meter().and(Some(it.grid_period())));
-            windows.extend(joined(main_days).map(|it| window(it, true)));
-            windows
-                .extend(joined(own.iter().map(|it| Some(it.period()))).map(|it| window(it, false)));
+                .map(|month| month.read_main_meter().and(Some(month.grid_period())));
+            windows.extend(joined(main_days).map(|days| window(days, true)));
+            windows.extend(
+                joined(own.iter().map(|month| Some(month.period())))
+                    .map(|days| window(days, false)),
+            );
         }
 
         Neighborhood {
@@ -155,7 +166,7 @@ impl<'a> Neighborhood<'a> {
     /// `None` if the import or the energy of a meter is unknown.
     fn balance(&self, window: &Window) -> Option<Balance> {
         let months = &self.months[window.months.clone()];
-        if months.iter().any(|it| it.close.sums.is_held) {
+        if months.iter().any(|month| month.close.sums.is_held) {
             return None;
         }
 
@@ -164,7 +175,7 @@ impl<'a> Neighborhood<'a> {
         let exported = self.flow(&self.exports, window, !is_stuck).or_else(|| {
             let is_none = months
                 .iter()
-                .all(|it| it.energy().exported == Some(WattHours::ZERO));
+                .all(|month| month.energy().exported == Some(WattHours::ZERO));
             is_none.then_some(GridFlow {
                 energy: Estimate::exact(0),
                 is_from_main: false,
@@ -178,7 +189,9 @@ impl<'a> Neighborhood<'a> {
             Some(_) => months.iter().map(ClosedMonth::denied_export).sum(),
         };
         let impossible: i128 = self.impossible[window.months.clone()].iter().sum();
-        let generated = months.iter().map(|it| it.generated().map(|it| it.max(0)));
+        let generated = months
+            .iter()
+            .map(|month| month.generated().map(|energy| energy.max(0)));
         let generated = generated.sum::<Option<i128>>();
 
         Some(Balance {
@@ -190,7 +203,7 @@ impl<'a> Neighborhood<'a> {
             unknown: unmeasured.max(impossible),
             supply: imported.energy.value
                 + generated
-                    .or(exported.map(|it| it.energy.value))
+                    .or(exported.map(|flow| flow.energy.value))
                     .unwrap_or(0),
         })
     }
@@ -212,15 +225,15 @@ impl<'a> Neighborhood<'a> {
                 is_from_main,
             })
         });
-        flows.min_by_key(|it| it.energy.uncertain)
+        flows.min_by_key(|flow| flow.energy.uncertain)
     }
 
     /// What the points took, and what they delivered. Interval meters are billed by the calendar,
     /// and the ledger's state has what they counted on the main meter's other days.
     fn of_points(&self, window: &Window) -> Option<[Estimate; 2]> {
         let months = &self.months[window.months.clone()];
-        let differences = months.iter().map(|it| {
-            let difference = it.reading_period()?.interval_difference?;
+        let differences = months.iter().map(|month| {
+            let difference = month.reading_period()?.interval_difference?;
             Some(i128::from(difference.0))
         });
         let difference = differences
@@ -244,7 +257,8 @@ impl<'a> Neighborhood<'a> {
 
     fn compare(&self, window: &Window, part: CheckPart) -> Option<Comparison> {
         let both = |grid: &GridRegisters| {
-            [&grid.main, &grid.utility].map(|it| it.measure(window.months.clone(), window.days))
+            [&grid.main, &grid.utility]
+                .map(|register| register.measure(window.months.clone(), window.days))
         };
         let [imports, exports] = [&self.imports, &self.exports].map(both);
         let [metered, billed] = if part == CheckPart::Import {
@@ -253,8 +267,9 @@ impl<'a> Neighborhood<'a> {
             exports
         };
 
-        let size =
-            |[metered, billed]: [Option<Estimate>; 2]| billed.or(metered).map_or(0, |it| it.value);
+        let size = |[metered, billed]: [Option<Estimate>; 2]| {
+            billed.or(metered).map_or(0, |estimate| estimate.value)
+        };
         Some(Comparison {
             months: self.ends(window),
             part,
@@ -269,15 +284,15 @@ impl<'a> Neighborhood<'a> {
 fn joined(mut periods: impl Iterator<Item = Option<IntervalRange>>) -> Option<IntervalRange> {
     let first = periods.next()??;
     let all = periods.try_fold(first, |all, next| {
-        Some(all.span(next.filter(|it| it.first == all.last.next())?))
+        Some(all.span(next.filter(|period| period.first == all.last.next())?))
     });
-    all.filter(|it| it.length() > 0)
+    all.filter(|period| period.length() > 0)
 }
 
 impl Balance {
     /// The losses if nothing is unknown.
     fn losses(&self) -> Estimate {
-        let exported = self.exported.map_or(Estimate::exact(0), |it| it.energy);
+        let exported = self.exported.map_or(Estimate::exact(0), |flow| flow.energy);
         self.imported.energy - exported - self.purchased + self.delivered
     }
 
@@ -303,8 +318,8 @@ impl Balance {
     }
 
     pub(super) fn comparison(&self) -> EnergyComparison {
-        let energy = |it: i128| WattHours(narrow(it));
-        let exported = self.exported.map(|it| it.energy.value);
+        let energy = |value: i128| WattHours(narrow(value));
+        let exported = self.exported.map(|flow| flow.energy.value);
         EnergyComparison {
             first: self.months.0,
             last: self.months.1,
@@ -362,9 +377,9 @@ impl Judgment {
     pub(super) fn utility_check(&self) -> Option<Check> {
         let imports = self.imports.as_ref()?.check();
         let exports = self.exports.as_ref().map(Comparison::check);
-        let is_worse = |it: &Check| {
-            it.outcome == CheckOutcome::Failed && imports.outcome != CheckOutcome::Failed
-                || it.obstacle().is_some() && imports.obstacle().is_none()
+        let is_worse = |other: &Check| {
+            other.outcome == CheckOutcome::Failed && imports.outcome != CheckOutcome::Failed
+                || other.obstacle().is_some() && imports.obstacle().is_none()
         };
         Some(exports.filter(is_worse).unwrap_or(imports))
     }
@@ -383,7 +398,7 @@ impl Judgment {
             (balance.exported, &self.exports),
         ];
         let shortfalls = flows.into_iter().filter_map(|(flow, comparison)| {
-            flow.filter(|it| it.is_from_main)
+            flow.filter(|measured| measured.is_from_main)
                 .and(Some(comparison.as_ref()?.shortfall_bp()))
         });
 

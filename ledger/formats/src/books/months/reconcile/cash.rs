@@ -25,7 +25,8 @@ impl ClosedMonth<'_> {
     pub(super) fn receivables(&self) -> Vec<Receivable> {
         let books = self.all.books;
         let mut opening = self.all.books.receivables.opening.clone();
-        let change = |it: &CashFlows| it.brought_in + it.notes - it.net_receipts;
+        let change =
+            |account: &CashFlows| account.brought_in + account.notes - account.net_receipts;
         for (month, close) in books.closes.range(..self.month) {
             let accounts = self.all.accounts.get(month).into_iter().flatten();
             let bills = accounts.map(|(id, it)| (*id, it.billed.unwrap_or(0)));
@@ -50,7 +51,8 @@ impl ClosedMonth<'_> {
             .collect();
 
         let row = |participant: &ParticipantId| {
-            let [opening, bill] = [&opening, &bills].map(|it| *it.get(participant).unwrap_or(&0));
+            let [opening, bill] =
+                [&opening, &bills].map(|amounts| *amounts.get(participant).unwrap_or(&0));
             let flows = flows.get(participant).copied().unwrap_or_default();
             let money = |value| Money(narrow(value));
             Receivable {
@@ -98,11 +100,11 @@ impl ClosedMonth<'_> {
         });
         let unexpected = payouts
             .iter()
-            .filter(|it| !self.may_be_paid(it.participant));
-        let unexpected = unexpected.map(|it| {
-            Check::compare(CheckCode::Cash, it.amount.0.into(), 0..=0)
+            .filter(|payout| !self.may_be_paid(payout.participant));
+        let unexpected = unexpected.map(|payout| {
+            Check::compare(CheckCode::Cash, payout.amount.0.into(), 0..=0)
                 .of_part(CheckPart::Payout)
-                .with_subject(it.participant, None)
+                .with_subject(payout.participant, None)
         });
         let mut checks: Vec<Check> = write_offs.chain(unexpected).collect();
         if checks.is_empty() {
@@ -121,7 +123,7 @@ impl ClosedMonth<'_> {
             .accounts
             .range((participant, LocalMonth(0))..=(participant, self.month));
         participant == self.close.sums.landlord
-            || last_month.is_some_and(|it| it.0 <= self.month.0 + 1)
+            || last_month.is_some_and(|last| last.0 <= self.month.0 + 1)
             || months.any(|(_, it)| it.has_sales || it.billed.is_some_and(|total| total < 0))
     }
 

@@ -22,7 +22,9 @@ impl ClosedMonth<'_> {
     }
 
     pub(super) fn main_meter(&self) -> Option<(GridSource, MainMeterTotals)> {
-        let exact = self.read_main_meter().map(|it| (GridSource::MainMeter, it));
+        let exact = self
+            .read_main_meter()
+            .map(|energies| (GridSource::MainMeter, energies));
         exact.or_else(|| Some((GridSource::MainMeterProrated, self.inputs?.main_meter?)))
     }
 
@@ -33,19 +35,19 @@ impl ClosedMonth<'_> {
 
     /// The purchases less sales of all points, after true-ups and notes.
     pub(super) fn net_use(&self) -> i128 {
-        self.restated_sum(|it| it.net_use) - i128::from(self.close.sums.net.0)
+        self.restated_sum(|restated| restated.net_use) - i128::from(self.close.sums.net.0)
     }
 
     /// `None` before the billing rules.
     pub(super) fn generated(&self) -> Option<i128> {
-        let billed = self.sum(|it| it.metered(MeterKind::Generation));
+        let billed = self.sum(|account| account.metered(MeterKind::Generation));
         self.is_itemized()
-            .then(|| billed + self.restated_sum(|it| it.generated))
+            .then(|| billed + self.restated_sum(|restated| restated.generated))
     }
 
     pub(super) fn energy(&self) -> EnergyBalance {
         let billed = self.close.utility_bill.as_ref();
-        let billed = billed.map(|it| (GridSource::UtilityBill, (it.imported, it.exported)));
+        let billed = billed.map(|bill| (GridSource::UtilityBill, (bill.imported, bill.exported)));
         // The utility measured the days that a main meter without its closing reading prorates.
         let is_read = self.read_main_meter().is_some();
         let sources = if is_read {
@@ -65,7 +67,7 @@ impl ClosedMonth<'_> {
             self.stated_exports().last()
         };
         let export = export.or_else(|| none.filter(|_| self.possible_export() == Some(0)));
-        let exported = export.map(|it| it.energy);
+        let exported = export.map(|stated| stated.energy);
 
         let energy = |value| WattHours(narrow(value));
         let itemized = |value| self.is_itemized().then(|| energy(value));
@@ -78,16 +80,17 @@ impl ClosedMonth<'_> {
             source,
             imported,
             exported,
-            export_source: export.map(|it| it.source),
+            export_source: export.map(|stated| stated.source),
             net_use: energy(net_use),
             generated: self.generated().map(energy),
             losses: losses.map(energy),
             losses_bp: None,
             credited_exports: itemized(
-                self.sum(|it| it.exported) + self.restated_sum(|it| it.exported),
+                self.sum(|account| account.exported)
+                    + self.restated_sum(|restated| restated.exported),
             ),
         };
-        balance.losses_bp = losses.map(|it| narrow(it * 10_000 / supply(&balance).max(1)));
+        balance.losses_bp = losses.map(|lost| narrow(lost * 10_000 / supply(&balance).max(1)));
         balance
     }
 
@@ -118,14 +121,14 @@ impl ClosedMonth<'_> {
     fn export_check(&self, energy: &EnergyBalance) -> Option<Check> {
         let code = CheckCode::Exports;
         let credited = i128::from(energy.credited_exports?.0);
-        let has_any = |it: Option<WattHours>| it.is_some_and(|it| it.0 != 0);
+        let has_any = |known: Option<WattHours>| known.is_some_and(|amount| amount.0 != 0);
         if credited == 0 && !has_any(energy.generated) && !has_any(energy.exported) {
             return None;
         }
         if self.has_unknown_output() {
             return Some(Check::missing_input(code, MissingInput::WholeMonth));
         }
-        let Some(metered) = energy.exported.map(|it| i128::from(it.0)) else {
+        let Some(metered) = energy.exported.map(|amount| i128::from(amount.0)) else {
             return Some(Check::missing_input(code, MissingInput::GridImport));
         };
         let tolerance = (metered * LIMITS.exports_percent / 100)
@@ -144,9 +147,10 @@ impl ClosedMonth<'_> {
         );
         // Pool settings and estimated timing both move energy between neighbors and the grid.
         // Neither lets a park export more than it generates.
-        let supplied =
-            self.sum(|it| it.metered(MeterKind::Discharge) + it.metered(MeterKind::Export));
-        let generated = energy.generated.map_or(0, |it| i128::from(it.0)) + supplied;
+        let supplied = self.sum(|account| {
+            account.metered(MeterKind::Discharge) + account.metered(MeterKind::Export)
+        });
+        let generated = energy.generated.map_or(0, |amount| i128::from(amount.0)) + supplied;
         let is_timing = self.close.sums.has_estimates && metered <= generated + tolerance;
         Some(match check.outcome {
             CheckOutcome::Failed if credited > metered || is_timing => {
@@ -160,5 +164,9 @@ impl ClosedMonth<'_> {
 /// The import plus generation. Where generation is unknown, it was at least the export.
 pub(super) fn supply(energy: &EnergyBalance) -> i128 {
     let parts = [energy.imported, energy.generated.or(energy.exported)];
-    parts.into_iter().flatten().map(|it| i128::from(it.0)).sum()
+    parts
+        .into_iter()
+        .flatten()
+        .map(|part| i128::from(part.0))
+        .sum()
 }

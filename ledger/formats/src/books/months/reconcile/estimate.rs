@@ -34,7 +34,7 @@ impl Estimate {
     /// Its share of a positive whole, in basis points.
     pub(super) fn share_of(self, whole: i128) -> Estimate {
         let [value, uncertain] =
-            [self.value, self.uncertain].map(|it| it.saturating_mul(10_000) / whole.max(1));
+            [self.value, self.uncertain].map(|energy| energy.saturating_mul(10_000) / whole.max(1));
         Estimate { value, uncertain }
     }
 
@@ -119,7 +119,7 @@ impl Register {
     fn distance(&self, at: DeliveryInterval) -> i128 {
         let before = self.readings.range(..at).next_back();
         let nearest = before.into_iter().chain(self.readings.range(at..).next());
-        let distance = nearest.map(|it| it.0.abs_diff(at.0)).min();
+        let distance = nearest.map(|interval| interval.0.abs_diff(at.0)).min();
         distance.unwrap_or(u64::MAX).into()
     }
 }

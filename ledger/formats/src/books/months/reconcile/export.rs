@@ -21,7 +21,10 @@ impl ClosedMonth<'_> {
 
     /// The ledger sums no export meters to zero.
     fn is_metered(&self, exported: WattHours) -> bool {
-        exported.0 > 0 || self.solar_inputs().is_some_and(|it| it.has_export_meter)
+        exported.0 > 0
+            || self
+                .solar_inputs()
+                .is_some_and(|inputs| inputs.has_export_meter)
     }
 
     /// The main meter's export, if it counts any.
@@ -54,8 +57,10 @@ impl ClosedMonth<'_> {
     /// Whether the office states that the utility's meter counted no export.
     pub(super) fn states_no_export(&self) -> bool {
         let bill = self.close.utility_bill.as_ref();
-        bill.is_some_and(|it| it.exported.0 == 0)
-            && self.utility_lines().is_some_and(|it| it.has_no_export)
+        bill.is_some_and(|utility| utility.exported.0 == 0)
+            && self
+                .utility_lines()
+                .is_some_and(|lines| lines.has_no_export)
     }
 
     /// The export that the points' curves show whenever their estimated energy was used, if only
@@ -65,9 +70,9 @@ impl ClosedMonth<'_> {
             return 0;
         }
 
-        let estimated = self.estimated_rows().map(|it| i128::from(it.energy.0));
+        let estimated = self.estimated_rows().map(|row| i128::from(row.energy.0));
         let shown = self.export_of_points();
-        shown.map_or(0, |it| (it - estimated.sum::<i128>()).max(0))
+        shown.map_or(0, |energy| (energy - estimated.sum::<i128>()).max(0))
     }
 
     /// The bills' meters that have estimated intervals.
@@ -75,25 +80,36 @@ impl ClosedMonth<'_> {
         self.accounts.iter().flat_map(|(id, account)| {
             let details = self.all.books.supplement.bills.get(&(*id, self.month));
             let rows = account.meters.iter();
-            rows.filter(move |row| details.is_some_and(|it| it.estimated.contains(&row.meter)))
+            rows.filter(move |row| {
+                details.is_some_and(|known| known.estimated.contains(&row.meter))
+            })
         })
     }
 
     /// Whether interval meters alone took up all that the plants delivered, in every interval.
     fn is_export_ruled_out(&self) -> bool {
-        let drafted = self.solar_inputs().and_then(|it| it.drafted_without_export);
+        let drafted = self
+            .solar_inputs()
+            .and_then(|inputs| inputs.drafted_without_export);
         drafted.unwrap_or_else(|| self.all.books.is_export_ruled_out(self.month))
     }
 
     /// What the points sent out together, summed over the intervals. `None` without the load curve.
     pub(super) fn export_of_points(&self) -> Option<i128> {
-        let drafted = self.solar_inputs().and_then(|it| it.drafted_curve.clone());
+        let drafted = self
+            .solar_inputs()
+            .and_then(|inputs| inputs.drafted_curve.clone());
         let curve = drafted.or_else(|| {
             // An interval without any point has no settlement.
             let known = Vec::from_iter(self.all.books.history.curve(self.period()).flatten());
-            Some(known).filter(|it| !it.is_empty())
+            Some(known).filter(|curve| !curve.is_empty())
         })?;
-        Some(curve.iter().map(|it| -i128::from(it.0.min(0))).sum())
+        Some(
+            curve
+                .iter()
+                .map(|energy| -i128::from(energy.0.min(0)))
+                .sum(),
+        )
     }
 
     /// The most that can have left the park, by its bills alone. `None` if an unread meter leaves
@@ -103,7 +119,7 @@ impl ClosedMonth<'_> {
             return None;
         }
 
-        let credited = self.sum(|it| it.exported);
+        let credited = self.sum(|account| account.exported);
         if !self.close.sums.has_estimates {
             return Some(self.export_of_points().unwrap_or(credited).min(credited));
         }
@@ -113,12 +129,15 @@ impl ClosedMonth<'_> {
         }
 
         // A profile can hide a surplus, but an export register cannot.
-        let unregistered = self.sum(|it| {
-            let has_register = it.meters.iter().any(|row| row.kind == MeterKind::Export);
+        let unregistered = self.sum(|account| {
+            let has_register = account
+                .meters
+                .iter()
+                .any(|row| row.kind == MeterKind::Export);
             if has_register {
-                it.metered(MeterKind::Export)
+                account.metered(MeterKind::Export)
             } else {
-                it.metered(MeterKind::Generation)
+                account.metered(MeterKind::Generation)
             }
         });
         Some(credited.max(unregistered))
@@ -126,7 +145,7 @@ impl ClosedMonth<'_> {
 
     /// The same after true-ups and notes.
     pub(super) fn unmeasured_export(&self) -> Option<i128> {
-        Some((self.possible_export()? + self.restated_sum(|it| it.exported)).max(0))
+        Some((self.possible_export()? + self.restated_sum(|restated| restated.exported)).max(0))
     }
 
     /// The net import by the main meter and by the utility bill. Each is `None` if the export of
@@ -138,15 +157,21 @@ impl ClosedMonth<'_> {
     ) -> (Option<i128>, Option<i128>) {
         // Only a node lacks the curve, when it checks a rate that an earlier draft has derived.
         let is_unchecked = self.export_of_points().is_none()
-            && !self.estimated_rows().any(|it| it.kind.is_credit());
+            && !self.estimated_rows().any(|row| row.kind.is_credit());
 
         // Bills that were issued with a register that did not advance keep their losses.
-        let billed = bill.map(|(_, it)| it).filter(|it| it.0 > 0);
-        let metered = main.map(|(_, it)| it).filter(|it| self.is_metered(*it));
-        let metered = metered.map(|it| billed.filter(|_| it.0 == 0 && self.is_draft).unwrap_or(it));
+        let billed = bill.map(|(_, it)| it).filter(|energy| energy.0 > 0);
+        let metered = main
+            .map(|(_, it)| it)
+            .filter(|energy| self.is_metered(*energy));
+        let metered = metered.map(|energy| {
+            billed
+                .filter(|_| energy.0 == 0 && self.is_draft)
+                .unwrap_or(energy)
+        });
         let approved = self.all.books.utility.approved(self.month);
-        let is_stated = approved.is_some_and(|it| it.has_no_export)
-            && metered.or(billed).is_none_or(|it| it.0 == 0);
+        let is_stated = approved.is_some_and(|lines| lines.has_no_export)
+            && metered.or(billed).is_none_or(|energy| energy.0 == 0);
         let is_zero = is_stated || is_unchecked || self.possible_export() == Some(0);
         let none = is_zero.then_some(WattHours::ZERO);
 

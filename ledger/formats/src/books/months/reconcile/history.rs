@@ -17,7 +17,7 @@ struct DailyUse {
 }
 
 fn own_meters(account: &AccountMonth) -> impl Iterator<Item = &BilledPeriod> {
-    account.meters.iter().filter(|it| !it.is_deducted)
+    account.meters.iter().filter(|row| !row.is_deducted)
 }
 
 impl ClosedMonth<'_> {
@@ -44,13 +44,16 @@ impl ClosedMonth<'_> {
 
     pub(super) fn ratio_checks(&self) -> Vec<Check> {
         let code = CheckCode::Ratio;
-        let thousandths =
-            |it: Ratio| i128::from(it.numerator) * 1_000 / i128::from(it.denominator.max(1));
-        let Some(previous) = self.earlier(1).filter(|it| it.is_itemized()) else {
+        let thousandths = |ratio: Ratio| {
+            i128::from(ratio.numerator) * 1_000 / i128::from(ratio.denominator.max(1))
+        };
+        let Some(previous) = self.earlier(1).filter(|month| month.is_itemized()) else {
             return vec![Check::missing_input(code, self.lacks_history())];
         };
         let before = previous.accounts.iter().flat_map(|(_, it)| own_meters(it));
-        let before: BTreeMap<_, _> = before.map(|it| (it.meter, thousandths(it.ratio))).collect();
+        let before: BTreeMap<_, _> = before
+            .map(|row| (row.meter, thousandths(row.ratio)))
+            .collect();
         let mut changes = Vec::new();
         for (participant, account) in self.accounts {
             for row in own_meters(account) {
@@ -74,8 +77,8 @@ impl ClosedMonth<'_> {
 
     /// Whether a new device was recorded in a meter's period. The listed changes show that.
     fn is_replaced(&self, row: &BilledPeriod) -> bool {
-        self.all.books.history.listed.iter().any(|it| {
-            matches!(it, ListedChange::MeterReplacement { meter, interval, .. }
+        self.all.books.history.listed.iter().any(|change| {
+            matches!(change, ListedChange::MeterReplacement { meter, interval, .. }
                 if *meter == row.meter && row.period.contains(*interval))
         })
     }
@@ -91,14 +94,16 @@ impl ClosedMonth<'_> {
     fn daily_use(&self, participant: ParticipantId) -> Option<Result<DailyUse, MissingInput>> {
         let account = self.account(participant)?;
         let restated = self.all.restated(participant, self.month);
-        let consuming =
-            own_meters(account).filter(|it| matches!(it.kind, MeterKind::Load | MeterKind::Import));
-        let period = consuming.map(|it| it.period).reduce(IntervalRange::span)?;
+        let consuming = own_meters(account)
+            .filter(|row| matches!(row.kind, MeterKind::Load | MeterKind::Import));
+        let period = consuming
+            .map(|row| row.period)
+            .reduce(IntervalRange::span)?;
 
         // An export that was not read is unknown, even if its estimate is zero.
         let is_unread = |row: &BilledPeriod| !self.has_total(participant, row);
         let may_export = own_meters(account)
-            .any(|it| it.kind == MeterKind::Export && (it.energy.0 > 0 || is_unread(it)));
+            .any(|row| row.kind == MeterKind::Export && (row.energy.0 > 0 || is_unread(row)));
         Some(if restated.is_withheld {
             Err(MissingInput::Restatement)
         } else if may_export && own_meters(account).any(is_unread) {
@@ -114,7 +119,7 @@ impl ClosedMonth<'_> {
         earlier: &[DailyUse],
         (numerator, denominator): (i128, i128),
     ) -> RangeInclusive<i128> {
-        let energies = earlier.iter().map(|it| it.energy);
+        let energies = earlier.iter().map(|usage| usage.energy);
         let lowest = energies.clone().min().unwrap_or(0);
         let highest = energies.max().unwrap_or(0);
         let percent = if self.month.0 % 12 < 2 {
@@ -145,14 +150,14 @@ impl ClosedMonth<'_> {
 
             let earlier = self
                 .history()
-                .filter_map(|it| it.daily_use(participant)?.ok());
+                .filter_map(|month| month.daily_use(participant)?.ok());
             let earlier: Vec<DailyUse> = earlier.collect();
             let check = match now {
                 Err(input) => Check::missing_input(code, input),
                 Ok(_) if earlier.is_empty() => {
                     Check::missing_input(code, MissingInput::PreviousMonth)
                 }
-                Ok(now) if now.is_short || earlier.iter().all(|it| it.is_short) => {
+                Ok(now) if now.is_short || earlier.iter().all(|usage| usage.is_short) => {
                     let wide = self.range(&earlier, (LIMITS.short_period_use_factor, 1));
                     Check::compare(code, now.energy, wide)
                 }
@@ -191,7 +196,7 @@ impl ClosedMonth<'_> {
         let is_corrected =
             |month: &ClosedMonth<'_>| self.all.restated(participant, month.month).has_energy_notes;
         let loads: Vec<_> = own_meters(account)
-            .filter(|it| it.kind == MeterKind::Load)
+            .filter(|row| row.kind == MeterKind::Load)
             .collect();
         if loads.len() < 2 || is_corrected(self) {
             return Vec::new();
@@ -199,13 +204,13 @@ impl ClosedMonth<'_> {
         let failure = |row: &BilledPeriod| {
             let earlier = self
                 .history()
-                .filter(|it| !is_corrected(it))
+                .filter(|month| !is_corrected(month))
                 .filter_map(|month| {
                     own_meters(month.account(participant)?)
-                        .find(|it| it.meter == row.meter)
-                        .map(|it| daily(&month, it))
+                        .find(|same| same.meter == row.meter)
+                        .map(|same| daily(&month, same))
                 });
-            let earlier = Some(earlier.collect::<Vec<_>>()).filter(|it| !it.is_empty())?;
+            let earlier = Some(earlier.collect::<Vec<_>>()).filter(|values| !values.is_empty())?;
             let wide = self.range(&earlier, (LIMITS.short_period_use_factor, 1));
             let check = Check::compare(CheckCode::TenantUse, daily(self, row).energy, wide);
             (check.outcome == CheckOutcome::Failed)

@@ -18,16 +18,20 @@ impl Books {
     /// Reads the entries of a record, for a caller who does not pass the log's events.
     pub fn read_derived(&mut self, entries: &[DerivedEntry]) {
         for entry in entries {
-            if let Some(read_at) = entry.read_at.and_then(|it| i64::try_from(it.0).ok()) {
+            if let Some(read_at) = entry
+                .read_at
+                .and_then(|interval| i64::try_from(interval.0).ok())
+            {
                 let subject = (None, Some(entry.meter));
                 let moved = Override::new(entry.month, MOVED_READING, subject, Some(read_at));
                 if entry.cancels(entry) {
-                    let is_same = |it: &Override| {
-                        (&it.code, it.meter, it.value) == (&moved.code, moved.meter, moved.value)
+                    let is_same = |given: &Override| {
+                        (&given.code, given.meter, given.value)
+                            == (&moved.code, moved.meter, moved.value)
                     };
                     self.overrides
                         .values_mut()
-                        .for_each(|all| all.retain(|it| !is_same(it)));
+                        .for_each(|all| all.retain(|given| !is_same(given)));
                 } else {
                     self.overrides.entry(entry.month).or_default().push(moved);
                 }
@@ -45,7 +49,7 @@ impl ClosedMonth<'_> {
         let months = [LocalMonth(self.month.0.saturating_sub(1)), self.month];
         for (end, month) in months.into_iter().enumerate() {
             let listed = self.all.books.overrides.get(&month).into_iter().flatten();
-            for moved in listed.filter(|it| it.code == MOVED_READING) {
+            for moved in listed.filter(|given| given.code == MOVED_READING) {
                 if let Some(meter) = moved.meter {
                     all.entry(meter).or_default()[end] = moved.value.map(day);
                 }
@@ -95,17 +99,17 @@ impl ClosedMonth<'_> {
             .accounts
             .iter()
             .flat_map(|(_, account)| &account.meters);
-        let billed: BTreeSet<MeterId> = billed.map(|it| it.meter).collect();
-        let is_main_moved = moved.keys().any(|it| !billed.contains(it));
+        let billed: BTreeSet<MeterId> = billed.map(|row| row.meter).collect();
+        let is_main_moved = moved.keys().any(|meter| !billed.contains(meter));
         let periods: BTreeSet<_> = billed
             .iter()
             .chain(moved.keys())
-            .map(|it| moved.get(it))
+            .map(|meter| moved.get(meter))
             .collect();
 
         UnequalPeriods {
             main_and_utility: is_main_moved,
-            bills_and_utility: moved.keys().any(|it| billed.contains(it)),
+            bills_and_utility: moved.keys().any(|meter| billed.contains(meter)),
             bills_and_main: !(moved.is_empty() || is_main_moved && periods.len() == 1),
         }
     }

@@ -22,8 +22,8 @@ impl ClosedMonth<'_> {
             return Ok(None);
         };
 
-        let is_purchase = |it: &&BilledPeriod| {
-            !it.is_deducted && matches!(it.kind, MeterKind::Load | MeterKind::Import)
+        let is_purchase = |row: &&BilledPeriod| {
+            !row.is_deducted && matches!(row.kind, MeterKind::Load | MeterKind::Import)
         };
         let mut meters = BTreeMap::<MeterId, BilledPeriod>::new();
         for row in account.meters.iter().filter(is_purchase) {
@@ -47,16 +47,18 @@ impl ClosedMonth<'_> {
             cost = cost.saturating_add(own.saturating_mul(meter.energy.0.into()));
             energy += i128::from(meter.energy.0);
         }
-        Ok(average_price(cost, energy).filter(|it| *it < price))
+        Ok(average_price(cost, energy).filter(|average| *average < price))
     }
 
     /// A missed reading moves one end of a period to the month's, which hides no price.
     fn is_long(&self, meter: &BilledPeriod) -> bool {
         let month = IntervalRange::of_month(self.month, self.all.inputs.utc_offset_minutes);
-        let usual_shift = self.reading_period().map_or(0, |it| match it.lead {
-            0 => i128::from(it.day) * DAY,
-            lead => lead.into(),
-        });
+        let usual_shift = self
+            .reading_period()
+            .map_or(0, |reading| match reading.lead {
+                0 => i128::from(reading.day) * DAY,
+                lead => lead.into(),
+            });
         let allowed = USUAL_EXCESS + usual_shift * i128::from(!meter.is_read);
         meter.period.length() > month.length() + allowed
     }

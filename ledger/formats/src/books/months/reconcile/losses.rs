@@ -44,17 +44,17 @@ impl ClosedMonth<'_> {
     /// The month's balance by its bills as they were issued, before it shares anything.
     pub(super) fn drafted_loss_balance(&self) -> LossBalance {
         let earlier = Vec::from_iter(self.earlier_balances());
-        let previous = earlier.first().filter(|it| it.last.is_some());
-        let corrected = earlier.iter().map(|it| self.corrected(it));
+        let previous = earlier.first().filter(|balance| balance.last.is_some());
+        let corrected = earlier.iter().map(|balance| self.corrected(balance));
         let mut balance = LossBalance {
             month: self.month,
             basis: LossBasis::Unaligned,
-            brought_forward: WattHours(narrow(corrected.map(|it| unshared(&it)).sum())),
+            brought_forward: WattHours(narrow(corrected.map(|balance| unshared(&balance)).sum())),
             added: WattHours::ZERO,
             shared: WattHours::ZERO,
             last: None,
             overhang: WattHours::ZERO,
-            last_rate_bp: self.last_measured_rate(|it| self.corrected(it)),
+            last_rate_bp: self.last_measured_rate(|balance| self.corrected(balance)),
         };
 
         // A true-up corrects the estimate in the previous month's losses.
@@ -67,7 +67,7 @@ impl ClosedMonth<'_> {
         // The account continues where the previous month's ended. Otherwise it needs a whole round.
         let [before, after] = grid.overhangs;
         let continued =
-            previous.filter(|it| it.last.map(|at| at.next()) == Some(grid.period.first));
+            previous.filter(|balance| balance.last.map(|at| at.next()) == Some(grid.period.first));
         // A round on the 28th can lie exactly on the limit, where the rounding must not decide.
         let [starts, ends] = grid.overhangs.map(|end| end.is_within(ROUND_SPREAD + 1));
         let is_whole = starts && ends;
@@ -100,11 +100,11 @@ impl ClosedMonth<'_> {
     fn can_open_account(&self, losses: i128) -> bool {
         let share = losses.saturating_mul(WHOLE_BP.into()) / supply(&self.energy()).max(1);
         let lowest = *LIMITS.losses_bp.start();
-        let earlier = self.earlier(1).and_then(|it| it.energy().losses_bp);
+        let earlier = self.earlier(1).and_then(|month| month.energy().losses_bp);
 
         let highest = if self.has_unread_meter() {
             i128::MAX
-        } else if earlier.is_some_and(|it| i128::from(it) < lowest) {
+        } else if earlier.is_some_and(|losses_bp| i128::from(losses_bp) < lowest) {
             *LIMITS.losses_bp.end()
         } else {
             LIMITS.contradicting_losses_bp
@@ -133,9 +133,9 @@ impl ClosedMonth<'_> {
 
         match (main, bill) {
             // Moved readings are comparable as they are, or not at all.
-            (main, _) if is_moved => main.map(|it| GridEnergy {
+            (main, _) if is_moved => main.map(|metered| GridEnergy {
                 overhangs: Default::default(),
-                ..it
+                ..metered
             }),
             // A large tenant's missed reading also moves the bills' end to that of the month.
             (Some(main), Some(bill)) if main.starts_with_round() && !bill.starts_with_round() => {
@@ -162,7 +162,7 @@ impl ClosedMonth<'_> {
     fn earlier_balances(&self) -> impl Iterator<Item = LossBalance> {
         let balances = &self.all.books.history.sharing.balances;
         let months = (0..self.month.0).rev().map(LocalMonth);
-        months.map_while(|it| balances.get(&it).copied())
+        months.map_while(|month| balances.get(&month).copied())
     }
 
     /// An earlier month's balance after its corrections. Those debit no neighbor, so higher losses
@@ -176,12 +176,16 @@ impl ClosedMonth<'_> {
             return *balance;
         };
 
-        let net = |it: (WattHours, WattHours)| i128::from(it.0.0) - i128::from(it.1.0);
-        let main = own.listed_changes().into_iter().filter_map(|it| match it {
-            ListedChange::MainMeter { old, new, .. } => Some(net(new) - net(old?)),
-            _ => None,
-        });
-        let change = main.sum::<i128>() - own.restated_sum(|it| it.noted_net_use);
+        let net =
+            |energies: (WattHours, WattHours)| i128::from(energies.0.0) - i128::from(energies.1.0);
+        let main = own
+            .listed_changes()
+            .into_iter()
+            .filter_map(|listed| match listed {
+                ListedChange::MainMeter { old, new, .. } => Some(net(new) - net(old?)),
+                _ => None,
+            });
+        let change = main.sum::<i128>() - own.restated_sum(|restated| restated.noted_net_use);
 
         let added = i128::from(balance.added.0);
         let corrected = balance.corrected(WattHours(narrow((added + change).min(added.max(0)))));
@@ -217,15 +221,17 @@ impl ClosedMonth<'_> {
     /// Whether the bills justify a recorded balance. The office may share less than it could.
     pub(super) fn justifies(&self, recorded: &LossBalance, basis: i128) -> bool {
         let own = self.drafted_loss_balance();
-        let wide = |it: WattHours| i128::from(it.0);
+        let wide = |energy: WattHours| i128::from(energy.0);
         let slack = basis * SLACK_BP / i128::from(WHOLE_BP);
 
         // A correction of an earlier month may have come before or after the approval.
         let earlier = self.earlier_balances();
         let brought: i128 = earlier
-            .map(|it| unshared(&it).max(unshared(&self.corrected(&it))))
+            .map(|balance| unshared(&balance).max(unshared(&self.corrected(&balance))))
             .sum();
-        let last_rate_bp = own.last_rate_bp.max(self.last_measured_rate(|it| *it));
+        let last_rate_bp = own
+            .last_rate_bp
+            .max(self.last_measured_rate(|balance| *balance));
 
         let shareable = match recorded.basis {
             LossBasis::Measured if own.basis == LossBasis::Measured => wide(recorded.available()),
@@ -234,7 +240,7 @@ impl ClosedMonth<'_> {
             }
             _ => 0,
         };
-        let with_next = |it: &LossBalance| wide(it.added) - wide(it.overhang);
+        let with_next = |balance: &LossBalance| wide(balance.added) - wide(balance.overhang);
         let is_added_justified = recorded.last.is_none() && recorded.added == WattHours::ZERO
             || wide(recorded.added) <= wide(own.added) + slack
                 && with_next(recorded) <= with_next(&own) + slack;

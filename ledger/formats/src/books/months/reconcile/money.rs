@@ -33,16 +33,16 @@ struct SolarGain {
 
 impl ClosedMonth<'_> {
     pub(super) fn money(&self, energy: &EnergyBalance) -> MoneyBalance {
-        let bills = self.sum(|it| it.billed.unwrap_or(0));
-        let notes = self.sum(|it| it.noted);
+        let bills = self.sum(|account| account.billed.unwrap_or(0));
+        let notes = self.sum(|account| account.noted);
         let own = self
             .accounts
             .iter()
             .filter(|(id, _)| *id == self.close.sums.landlord);
         let offset = self.all.inputs.utc_offset_minutes;
         let carried = self.all.books.true_ups.iter().map(|(_, it)| it);
-        let carried = carried.filter(|it| LocalMonth::of(it.last, offset) == self.month);
-        let credited: i128 = carried.map(|it| i128::from(it.amount.0)).sum();
+        let carried = carried.filter(|credit| LocalMonth::of(credit.last, offset) == self.month);
+        let credited: i128 = carried.map(|credit| i128::from(credit.amount.0)).sum();
         let money = |value| Money(narrow(value));
         let utility = self.close.utility_bill.as_ref();
         let others = self
@@ -54,11 +54,11 @@ impl ClosedMonth<'_> {
             bills: money(bills),
             notes: money(notes),
             own_use: money(own.map(|(_, it)| it.total()).sum()),
-            margin: utility.map(|it| money(bills + notes - i128::from(it.amount.0))),
-            true_ups: money(self.restated_sum(|it| it.true_up_cost) + credited),
-            cap_refunds: money(self.sum(|it| it.refunded)),
-            owed_by_tenants: Some(money(totals.clone().map(|it| it.max(0)).sum())),
-            owed_to_sellers: Some(money(totals.map(|it| -it.min(0)).sum())),
+            margin: utility.map(|bill| money(bills + notes - i128::from(bill.amount.0))),
+            true_ups: money(self.restated_sum(|restated| restated.true_up_cost) + credited),
+            cap_refunds: money(self.sum(|account| account.refunded)),
+            owed_by_tenants: Some(money(totals.clone().map(|total| total.max(0)).sum())),
+            owed_to_sellers: Some(money(totals.map(|total| -total.min(0)).sum())),
             lacks_export_payment: self.lacks_export_payment(energy),
         }
     }
@@ -69,17 +69,17 @@ impl ClosedMonth<'_> {
             return false;
         };
 
-        let exported = energy.exported.map(|it| i128::from(it.0));
+        let exported = energy.exported.map(|amount| i128::from(amount.0));
         let exported = exported.or_else(|| self.unmeasured_export());
         let negligible = i128::from(bill.imported.0) * NEGLIGIBLE_EXPORTS_PERCENT / 100;
         bill.exported.0 == 0
             && self.export_credit() == Money::ZERO
-            && exported.is_none_or(|it| it > negligible)
+            && exported.is_none_or(|amount| amount > negligible)
     }
 
     pub(super) fn export_credit(&self) -> Money {
         self.inputs
-            .and_then(|it| it.export_credit)
+            .and_then(|inputs| inputs.export_credit)
             .or(self
                 .all
                 .books
@@ -104,7 +104,7 @@ impl ClosedMonth<'_> {
 
     pub(super) fn export_price(&self) -> Option<i128> {
         let exported = self.close.utility_bill.as_ref()?.exported;
-        let credit = Some(self.export_credit()).filter(|it| *it != Money::ZERO)?;
+        let credit = Some(self.export_credit()).filter(|amount| *amount != Money::ZERO)?;
         average_price(credit.0.into(), exported.0.into())
     }
 
@@ -112,7 +112,7 @@ impl ClosedMonth<'_> {
     fn may_be_net(&self) -> bool {
         let bill = self.close.utility_bill.as_ref();
         self.export_credit() == Money::ZERO
-            && bill.is_some_and(|it| it.exported.0 > it.imported.0 / 4)
+            && bill.is_some_and(|utility| utility.exported.0 > utility.imported.0 / 4)
     }
 
     pub(super) fn prices(&self) -> ResalePrices {
@@ -130,9 +130,9 @@ impl ClosedMonth<'_> {
         }
         let markups = tenants.filter_map(|(id, it)| Some((*id, markup(&it.grid)?)));
         ResalePrices {
-            utility: utility.map(|it| Price(narrow(it))),
-            exports: self.export_price().map(|it| Price(narrow(it))),
-            charged: all.price().map(|it| Price(narrow(it))),
+            utility: utility.map(|price| Price(narrow(price))),
+            exports: self.export_price().map(|price| Price(narrow(price))),
+            charged: all.price().map(|price| Price(narrow(price))),
             markup_bp: markup(&all),
             highest_markup_bp: markups
                 .filter(|_| self.is_itemized())
@@ -149,7 +149,7 @@ impl ClosedMonth<'_> {
         let (energy, paid) = resale.or((bill.exported.0 == 0).then_some(net))?;
         Some(GridPurchases {
             energy,
-            paid: i128::from(paid.0) - self.sum(|it| it.refunded),
+            paid: i128::from(paid.0) - self.sum(|account| account.refunded),
             fees: 0,
         })
     }
@@ -173,22 +173,24 @@ impl ClosedMonth<'_> {
         let resold = i128::from(solar.resold?.0);
         let feed_in = i128::from(solar.feed_in.unwrap_or(self.inputs?.feed_in).0);
         let average = average_price(
-            self.sum(|it| it.grid_energy.1),
-            self.sum(|it| it.grid_energy.0),
+            self.sum(|account| account.grid_energy.1),
+            self.sum(|account| account.grid_energy.0),
         )?;
 
         let bills = self
             .accounts
             .iter()
             .filter_map(|(id, _)| self.bill_details(*id));
-        let prices = bills.flat_map(|it| &it.prices).map(|it| i128::from(it.0));
+        let prices = bills
+            .flat_map(|details| &details.prices)
+            .map(|price| i128::from(price.0));
         let lowest = prices.clone().fold(average, i128::min);
         let highest = prices.fold(average, i128::max);
 
         // About half of a day's energy flows while the sun can shine.
-        let purchased = self.sum(|it| it.purchased).max(1);
+        let purchased = self.sum(|account| account.purchased).max(1);
         let saved_demand = self
-            .sum(|it| it.demand)
+            .sum(|account| account.demand)
             .saturating_mul((2 * shared).min(purchased))
             / purchased;
         Some(SolarGain {
@@ -242,13 +244,15 @@ impl ClosedMonth<'_> {
         if self.has_unknown_output() {
             return Check::missing_input(CheckCode::Margin, MissingInput::WholeMonth);
         }
-        if energy.exported.is_none() && solar.is_some_and(|it| it.resold.is_none()) {
+        if energy.exported.is_none() && solar.is_some_and(|resale| resale.resold.is_none()) {
             return Check::missing_input(CheckCode::Margin, MissingInput::GridImport);
         }
 
-        let gain = solar.and_then(|it| self.solar_gain(it)).unwrap_or_default();
+        let gain = solar
+            .and_then(|resale| self.solar_gain(resale))
+            .unwrap_or_default();
         let parts = [margin, money.cap_refunds, money.true_ups];
-        let restated: i128 = parts.iter().map(|it| i128::from(it.0)).sum();
+        let restated: i128 = parts.iter().map(|part| i128::from(part.0)).sum();
         let markup = restated
             .saturating_sub(gain.expected)
             .saturating_sub(self.shared_common_use(money).unwrap_or(0));
@@ -303,7 +307,9 @@ impl ClosedMonth<'_> {
         };
 
         let usual = LIMITS.utility_price;
-        let demand = self.energy_price().map_or(0, |it| price - it);
+        let demand = self
+            .energy_price()
+            .map_or(0, |energy_price| price - energy_price);
         let level = Check::compare(code, price, *usual.start()..=usual.end() + demand);
         if self.may_be_net() && price < *usual.start() {
             return vec![level.without(MissingInput::ExportCredit)];
@@ -311,14 +317,16 @@ impl ClosedMonth<'_> {
 
         let previous = self
             .earlier(1)
-            .filter(|it| !it.may_be_net() && !self.may_be_net());
-        let before = previous.and_then(|it| match it.energy_price() {
+            .filter(|month| !month.may_be_net() && !self.may_be_net());
+        let before = previous.and_then(|month| match month.energy_price() {
             Some(before) if demand > 0 => Some((before, demand)),
-            _ => Some((it.utility_price()?, 0)),
+            _ => Some((month.utility_price()?, 0)),
         });
 
         // The sun decides in which hours a green park imports.
-        let generated = energy.generated.map_or(0, |it| i128::from(it.0).max(0));
+        let generated = energy
+            .generated
+            .map_or(0, |amount| i128::from(amount.0).max(0));
         let solar_percent = 100 * generated / supply(energy).max(generated).max(1);
         let percent = LIMITS.utility_price_change_percent + solar_percent / 2;
 
@@ -336,7 +344,7 @@ impl ClosedMonth<'_> {
 
     fn tariff_checks(&self) -> Vec<Check> {
         let own = i128::from(self.month.0);
-        let tariffs = self.inputs.iter().flat_map(|it| &it.tariffs);
+        let tariffs = self.inputs.iter().flat_map(|inputs| &inputs.tariffs);
         // The park's own table is this month's if it took effect in it.
         let month_of = |tariff: &TariffInForce| match ((self.all.table_month)(tariff), tariff) {
             (None, TariffInForce::ByCalendar(_, since)) if *since == self.month => Some(*since),

@@ -30,14 +30,18 @@ impl ClosedMonth<'_> {
         };
         let tenants = self.accounts.iter().filter(is_tenant);
 
-        let sum = |at: usize| Money(narrow(tenants.clone().map(|it| it.1.uncounted[at]).sum()));
+        let sum = |at: usize| {
+            Money(narrow(
+                tenants.clone().map(|tenant| tenant.1.uncounted[at]).sum(),
+            ))
+        };
         let uncounted = UncountedCharges {
             trades: sum(0),
             wheeling: sum(1),
             late_fees: Money(narrow(
                 tenants
                     .clone()
-                    .map(|it| it.1.uncounted[2] - it.1.unearned_late_fees)
+                    .map(|tenant| tenant.1.uncounted[2] - tenant.1.unearned_late_fees)
                     .sum(),
             )),
         };
@@ -45,10 +49,10 @@ impl ClosedMonth<'_> {
         let inputs = self.utility_inputs();
         let weighting = self.weighting(inputs);
         let earlier = self.replaced_utility_inputs();
-        let earlier = earlier.and_then(|it| self.weighting(it));
+        let earlier = earlier.and_then(|month| self.weighting(month));
 
         let mut obstacles = self.missing_inputs();
-        let price = |it: i128| Price(narrow(it));
+        let price = |value: i128| Price(narrow(value));
         let utility_price = self
             .utility_price()
             .filter(|_| obstacles.is_empty())
@@ -71,21 +75,24 @@ impl ClosedMonth<'_> {
             }
         }
 
-        let replaced = self.listed_changes().into_iter().filter_map(|it| match it {
-            ListedChange::UtilityBill { old, .. } => average_price(
-                i128::from(old.amount.0) + i128::from(self.export_credit().0),
-                old.imported.0.into(),
-            ),
-            _ => None,
-        });
+        let replaced = self
+            .listed_changes()
+            .into_iter()
+            .filter_map(|change| match change {
+                ListedChange::UtilityBill { old, .. } => average_price(
+                    i128::from(old.amount.0) + i128::from(self.export_credit().0),
+                    old.imported.0.into(),
+                ),
+                _ => None,
+            });
 
         obstacles.extend(checks.iter().filter_map(Check::obstacle));
-        let is_overstated = self.close.utility_bill.as_ref().is_some_and(|it| {
-            let feed_in = self
-                .inputs
-                .map_or(EXPORT_PRICE_MAX, |it| it.feed_in.max(EXPORT_PRICE_MAX));
+        let is_overstated = self.close.utility_bill.as_ref().is_some_and(|bill| {
+            let feed_in = self.inputs.map_or(EXPORT_PRICE_MAX, |inputs| {
+                inputs.feed_in.max(EXPORT_PRICE_MAX)
+            });
             i128::from(self.export_credit().0)
-                > i128::from(it.exported.0) * i128::from(feed_in.0) + i128::from(Money::YUAN.0)
+                > i128::from(bill.exported.0) * i128::from(feed_in.0) + i128::from(Money::YUAN.0)
         });
         obstacles.extend(is_overstated.then_some(OverchargeObstacle::ExportPrice));
         obstacles.extend(
@@ -103,7 +110,7 @@ impl ClosedMonth<'_> {
             obstacles,
             has_replaced_line,
         );
-        overcharge.energy_comparison = judged.balance.as_ref().map(|it| it.comparison());
+        overcharge.energy_comparison = judged.balance.as_ref().map(|balance| balance.comparison());
         overcharge.confirmed_bp = Some(judged.confirmed_bp());
         let bands = self
             .band_prices(inputs)
@@ -113,20 +120,20 @@ impl ClosedMonth<'_> {
         overcharge.basic_charge = inputs.basic;
         let lines = self.all.books.utility_lines(self.month);
         overcharge.surcharge = lines.and_then(|lines| lines.surcharge);
-        overcharge.solar = solar.and_then(|it| self.solar_resale(it));
+        overcharge.solar = solar.and_then(|solar_account| self.solar_resale(solar_account));
         overcharge.apply(overcharge.limit);
         overcharge
     }
 
     /// Whether no meter of a tenant has a closing reading, nor a true-up since.
     fn is_unread(&self, id: ParticipantId, account: &AccountMonth) -> bool {
-        !account.meters.iter().any(|it| self.has_total(id, it))
+        !account.meters.iter().any(|row| self.has_total(id, row))
             && !self.all.restated(id, self.month).has_true_ups
             && self.has_unread_meter()
     }
 
     fn solar_resale(&self, solar: &SolarAccount) -> Option<SolarResale> {
-        let billed = self.sum(|it| it.grid_energy.0);
+        let billed = self.sum(|tenant| tenant.grid_energy.0);
         let share = (i128::from(solar.resold?.0) * 10_000).checked_div(billed)?;
         (share > 0).then(|| SolarResale {
             share_bp: share.min(10_000) as u32,
@@ -136,8 +143,9 @@ impl ClosedMonth<'_> {
 
     /// The missing inputs. Any one of them prevents calculating the month's overcharge.
     fn missing_inputs(&self) -> Vec<OverchargeObstacle> {
-        let has_exports = self.close.utility_bill.as_ref().is_some_and(|it| {
-            i128::from(it.exported.0) * 100 > i128::from(it.imported.0) * NEGLIGIBLE_EXPORTS_PERCENT
+        let has_exports = self.close.utility_bill.as_ref().is_some_and(|bill| {
+            i128::from(bill.exported.0) * 100
+                > i128::from(bill.imported.0) * NEGLIGIBLE_EXPORTS_PERCENT
         });
         let all = [
             (
@@ -150,7 +158,10 @@ impl ClosedMonth<'_> {
             ),
             (!self.is_itemized(), OverchargeObstacle::ItemizedBills),
         ];
-        all.into_iter().filter(|it| it.0).map(|it| it.1).collect()
+        all.into_iter()
+            .filter(|entry| entry.0)
+            .map(|entry| entry.1)
+            .collect()
     }
 
     /// True-ups count in the month of use, and not in the month of their bill. Also returns whether
@@ -173,7 +184,7 @@ impl ClosedMonth<'_> {
             .unwrap_or(0);
 
         let [weighted, earlier] =
-            [weighting, earlier].map(|it| Some(it?.energies(id, account, energy, price)));
+            [weighting, earlier].map(|weights| Some(weights?.energies(id, account, energy, price)));
         let lower = weighted.zip(earlier);
         let lower = lower.filter(|(now, earlier)| earlier.highest < now.lowest);
         let lower = lower.map(|(now, earlier)| WeightedEnergy {

@@ -58,7 +58,8 @@ impl ClosedMonth<'_> {
     }
 
     fn is_first_period(&self) -> bool {
-        self.hand_read_meters().is_some_and(|it| it.is_first_period)
+        self.hand_read_meters()
+            .is_some_and(|meters| meters.is_first_period)
     }
 
     pub(super) fn has_assumed_opening(&self) -> bool {
@@ -94,7 +95,7 @@ impl ClosedMonth<'_> {
 
     pub(super) fn is_hand_read(&self, meter: MeterId) -> bool {
         self.hand_read_meters()
-            .is_some_and(|it| it.in_use.contains_key(&meter))
+            .is_some_and(|meters| meters.in_use.contains_key(&meter))
     }
 
     /// Whether a hand-read meter that was in use has no closing reading. An opening register on
@@ -110,7 +111,7 @@ impl ClosedMonth<'_> {
         let mut meters = self
             .hand_read_meters()
             .into_iter()
-            .flat_map(|it| &it.in_use);
+            .flat_map(|meters| &meters.in_use);
         meters.any(|(meter, in_use)| {
             self.period().overlap((*in_use).into()) > ROUND_SPREAD && !read.contains(meter)
         })
@@ -147,14 +148,15 @@ impl ClosedMonth<'_> {
     /// Whether the month's opening registers may have been read on another day than its first.
     pub(super) fn has_uncertain_start(&self) -> bool {
         let recorded = self.all.inputs.restored.periods.get(&self.month);
-        self.is_first_period() && recorded.is_some_and(|it| it.lead > 0)
+        self.is_first_period() && recorded.is_some_and(|reading| reading.lead > 0)
             || self.opening_lag().is_some()
     }
 
     /// How many intervals before its start a meter's period may really have begun.
     pub(super) fn lead(&self, read: IntervalRange) -> u64 {
-        self.reading_period()
-            .map_or(0, |it| it.lead_of(read.into(), self.close.sums.period))
+        self.reading_period().map_or(0, |reading| {
+            reading.lead_of(read.into(), self.close.sums.period)
+        })
     }
 
     /// A period that starts when its opening register was probably read.
@@ -174,8 +176,12 @@ impl ClosedMonth<'_> {
         let aligned = self
             .reading_period()
             .filter(|_| self.read_main_meter().is_some())
-            .and_then(|it| it.main.or(it.interval_difference.and(Some(it.tenants))));
-        aligned.map_or(self.period(), |it| self.with_lead(it.into()))
+            .and_then(|reading| {
+                reading
+                    .main
+                    .or(reading.interval_difference.and(Some(reading.tenants)))
+            });
+        aligned.map_or(self.period(), |days| self.with_lead(days.into()))
     }
 
     /// What the interval meters used in the grid period beyond what their bills show. It is
@@ -194,7 +200,7 @@ impl ClosedMonth<'_> {
         let month = self.period();
         let grid = self.grid_period();
         let rows = self.rows().into_iter();
-        let prorated = rows.filter(|it| !self.is_hand_read(it.0.meter));
+        let prorated = rows.filter(|entry| !self.is_hand_read(entry.0.meter));
         let parts = prorated.map(|(row, energy)| {
             let first = if row.period.first == month.first {
                 grid.first
@@ -241,9 +247,9 @@ impl ClosedMonth<'_> {
     }
 
     fn sub_meters(&self) -> BTreeSet<MeterId> {
-        let rows = self.accounts.iter().flat_map(|it| &it.1.meters);
-        rows.filter(|it| it.is_deducted)
-            .map(|it| it.meter)
+        let rows = self.accounts.iter().flat_map(|entry| &entry.1.meters);
+        rows.filter(|row| row.is_deducted)
+            .map(|row| row.meter)
             .collect()
     }
 
@@ -258,7 +264,7 @@ impl ClosedMonth<'_> {
     pub(super) fn overhangs(&self, period: IntervalRange) -> [Overhang; 2] {
         let moved = self.moved_readings();
         let rows = self.rows().into_iter();
-        let rows = rows.filter(|it| self.is_hand_read(it.0.meter));
+        let rows = rows.filter(|entry| self.is_hand_read(entry.0.meter));
         let rows = Vec::from_iter(rows.map(|(row, energy)| {
             let read = self.unmoved_period(row, &moved);
             (row.meter, self.with_lead(read), energy)
@@ -275,7 +281,7 @@ impl ClosedMonth<'_> {
             // A meter's bills lack only the days on which it was in use.
             let in_use = self
                 .hand_read_meters()
-                .map_or(period, |it| it.in_use[&meter].into());
+                .map_or(period, |meters| meters.in_use[&meter].into());
             let whole = spans[&meter];
             let earlier = IntervalRange::new(in_use.first, read.first.minus(1));
             let later = IntervalRange::new(read.last.next(), in_use.last);
@@ -304,16 +310,16 @@ impl ClosedMonth<'_> {
         let main = self
             .reading_period()
             .filter(|_| self.read_main_meter().is_some())
-            .and_then(|it| it.main);
-        let unshared = main.map_or(0, |it| month.distance(it.into()));
+            .and_then(|reading| reading.main);
+        let unshared = main.map_or(0, |days| month.distance(days.into()));
         (unshared.into(), month.length().max(1))
     }
 
     /// The days that the main meter's totals cover. Prorated ones are those of the month.
     pub(super) fn main_period(&self) -> IntervalRange {
         let read = self.read_main_meter().and(self.reading_period());
-        let read = read.and_then(|it| it.main);
-        read.map_or(self.period(), |it| self.with_lead(it.into()))
+        let read = read.and_then(|reading| reading.main);
+        read.map_or(self.period(), |days| self.with_lead(days.into()))
     }
 
     pub(super) fn unequal_periods(&self) -> UnequalPeriods {
@@ -347,7 +353,7 @@ impl ClosedMonth<'_> {
         let is_aligned = self
             .overhangs(self.grid_period())
             .iter()
-            .all(|it| it.is_within(ROUND_SPREAD));
+            .all(|overhang| overhang.is_within(ROUND_SPREAD));
         let has_unequal_losses = unequal.bills_and_main || is_moved && !is_main_read;
 
         for check in checks {

@@ -39,12 +39,12 @@ impl<'a> Plant<'a> {
     /// The point's own meters of one kind.
     pub(super) fn meters(&self, kind: MeterKind) -> impl Iterator<Item = &'a BilledPeriod> {
         let rows = self.rows.iter().copied();
-        rows.filter(move |it| it.kind == kind && !it.is_deducted)
+        rows.filter(move |row| row.kind == kind && !row.is_deducted)
     }
 
     /// Their energy. `None` if there are none.
     pub(super) fn metered(&self, kind: MeterKind) -> Option<i128> {
-        let energies = self.meters(kind).map(|it| i128::from(it.energy.0));
+        let energies = self.meters(kind).map(|row| i128::from(row.energy.0));
         energies.reduce(|sum, it| sum + it)
     }
 
@@ -69,7 +69,8 @@ impl ClosedMonth<'_> {
         account: &AccountMonth,
         row: &BilledPeriod,
     ) -> bool {
-        let is_export = |it: &BilledPeriod| it.kind == MeterKind::Export && it.point == row.point;
+        let is_export =
+            |other: &BilledPeriod| other.kind == MeterKind::Export && other.point == row.point;
         let is_outlet = match row.kind {
             MeterKind::Generation => !account.meters.iter().any(is_export),
             kind => kind == MeterKind::Export,
@@ -100,14 +101,14 @@ impl ClosedMonth<'_> {
         };
 
         let rows = self.accounts.iter().flat_map(|(_, it)| &it.meters);
-        let billed = BTreeSet::from_iter(rows.map(|it| it.meter));
+        let billed = BTreeSet::from_iter(rows.map(|row| row.meter));
         let days = self
             .reading_period()
-            .map_or(self.period(), |it| it.tenants.into());
+            .map_or(self.period(), |reading| reading.tenants.into());
         let mut unbilled = meters.of_plants.difference(&billed);
-        unbilled.any(|it| {
-            let in_use = meters.in_use.get(it);
-            in_use.is_some_and(|it| days.overlap((*it).into()) > ROUND_SPREAD)
+        unbilled.any(|meter| {
+            let in_use = meters.in_use.get(meter);
+            in_use.is_some_and(|period| days.overlap((*period).into()) > ROUND_SPREAD)
         })
     }
 
@@ -125,7 +126,7 @@ impl ClosedMonth<'_> {
         }
         plant
             .meters(MeterKind::Generation)
-            .any(|it| self.is_unread_zero(plant.participant, it))
+            .any(|row| self.is_unread_zero(plant.participant, row))
     }
 
     pub(super) fn plants(&self) -> Vec<Plant<'_>> {
@@ -140,7 +141,7 @@ impl ClosedMonth<'_> {
         participant: ParticipantId,
         account: &'a AccountMonth,
     ) -> Vec<Plant<'a>> {
-        if !account.meters.iter().any(|it| it.kind.is_credit()) {
+        if !account.meters.iter().any(|row| row.kind.is_credit()) {
             return Vec::new();
         }
 
@@ -152,7 +153,9 @@ impl ClosedMonth<'_> {
         let restated = self.all.restated(participant, self.month).generated;
         let whole = account.metered(MeterKind::Generation);
         let plant = |(point, rows): (PointId, Vec<&'a BilledPeriod>)| {
-            let inputs = self.solar_inputs().and_then(|it| it.plants.get(&point));
+            let inputs = self
+                .solar_inputs()
+                .and_then(|solar| solar.plants.get(&point));
             let inputs = inputs.copied().unwrap_or_default();
             let corrected = self.all.books.supplement.ratings.get(&point).copied();
             let mut plant = Plant {
@@ -162,7 +165,7 @@ impl ClosedMonth<'_> {
                 rows,
                 period: self.period(),
                 inputs,
-                rated_w: corrected.or(Some(inputs.rated_w).filter(|it| *it > 0)),
+                rated_w: corrected.or(Some(inputs.rated_w).filter(|watts| *watts > 0)),
                 billed: None,
                 restated: 0,
             };
@@ -174,7 +177,7 @@ impl ClosedMonth<'_> {
             };
             plant.period = plant
                 .meters(kind)
-                .map(|it| it.period)
+                .map(|row| row.period)
                 .reduce(IntervalRange::span)?;
             let part = restated.saturating_mul(plant.billed.unwrap_or(0));
             plant.restated = part.checked_div(whole).unwrap_or(restated);
@@ -229,11 +232,11 @@ impl ClosedMonth<'_> {
     /// One check for each plant. It names a meter only if the owner has several plants.
     pub(super) fn plant_checks(&self) -> Vec<Check> {
         let mut plants = self.plants();
-        plants.retain(|it| it.billed.is_some());
+        plants.retain(|plant| plant.billed.is_some());
         let earlier = Vec::from_iter(self.history());
         let earlier = earlier.iter().flat_map(|month| {
             let plants = month.plants().into_iter();
-            plants.filter_map(|it| Some((it.point, month.daily_yield(&it).ok()?)))
+            plants.filter_map(|plant| Some((plant.point, month.daily_yield(&plant).ok()?)))
         });
         let earlier = Vec::from_iter(earlier);
 
@@ -245,13 +248,13 @@ impl ClosedMonth<'_> {
                 .interval_failure(plant)
                 .unwrap_or_else(|| self.yield_check(plant, has_reached_rating));
 
-            let mut others = plants.iter().filter(|it| it.point != plant.point);
-            let has_several = others.any(|it| it.participant == plant.participant);
+            let mut others = plants.iter().filter(|other| other.point != plant.point);
+            let has_several = others.any(|other| other.participant == plant.participant);
             let meter = plant
                 .meters(MeterKind::Generation)
                 .next()
                 .filter(|_| has_several);
-            check.with_subject(plant.participant, meter.map(|it| it.meter))
+            check.with_subject(plant.participant, meter.map(|row| row.meter))
         };
         plants.iter().map(check).collect()
     }
@@ -264,7 +267,7 @@ impl ClosedMonth<'_> {
         };
 
         // A meter that has never been read is billed at zero, which says nothing of its plant.
-        if value == 0 && plant.meters(MeterKind::Generation).all(|it| !it.is_read) {
+        if value == 0 && plant.meters(MeterKind::Generation).all(|row| !row.is_read) {
             return Check::missing_input(code, MissingInput::WholeMonth);
         }
 
@@ -284,7 +287,7 @@ impl ClosedMonth<'_> {
     fn measured_output(&self) -> Option<&MeasuredOutput> {
         let drafted = self
             .solar_inputs()
-            .and_then(|it| it.drafted_output.as_ref());
+            .and_then(|inputs| inputs.drafted_output.as_ref());
         drafted.or_else(|| self.all.books.supplement.output.get(&self.month))
     }
 
@@ -298,7 +301,7 @@ impl ClosedMonth<'_> {
         let failure = |kind, value, highest| {
             let mut check = Check::compare(CheckCode::PlantYield, value, 0..=highest);
             check.impossible_output = Some(kind);
-            Some(check).filter(|it| it.outcome == CheckOutcome::Failed)
+            Some(check).filter(|result| result.outcome == CheckOutcome::Failed)
         };
 
         let noise_w = rated_w.unwrap_or(peak_w) * NOISE_PERCENT / 100;
@@ -326,13 +329,15 @@ impl ClosedMonth<'_> {
         let checks = self.plant_checks();
         let is_doubtful = |plant: &Plant<'_>| {
             let is_behind_meter = plant.metered(MeterKind::Import).is_some();
-            let mut failures = checks.iter().filter(|it| it.impossible_output.is_some());
-            !is_behind_meter && failures.any(|it| it.participant == Some(plant.participant))
+            let mut failures = checks
+                .iter()
+                .filter(|check| check.impossible_output.is_some());
+            !is_behind_meter && failures.any(|check| check.participant == Some(plant.participant))
         };
         let plants = self.plants();
         plants
             .iter()
-            .filter(|it| is_doubtful(it))
+            .filter(|plant| is_doubtful(plant))
             .filter_map(Plant::generated)
             .sum()
     }

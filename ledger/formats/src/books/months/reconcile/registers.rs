@@ -111,7 +111,7 @@ impl ClosedMonth<'_> {
         let month = self.period();
         let stated = self
             .hand_read_meters()
-            .and_then(|it| it.in_use.get(&row.meter));
+            .and_then(|meters| meters.in_use.get(&row.meter));
         let (first, last) = match stated {
             Some(stated) => *stated,
             None if row.period.last < month.last => row.period.into(),
@@ -151,8 +151,8 @@ impl ClosedMonth<'_> {
             let billed = [row.period.first, row.period.last.next()];
             billed
                 .iter()
-                .position(|it| it == at)
-                .map_or(*at, |it| ends[it])
+                .position(|end| end == at)
+                .map_or(*at, |index| ends[index])
         };
         stored.map(moved).collect()
     }
@@ -162,16 +162,18 @@ impl ClosedMonth<'_> {
     fn unmetered_parts(&self) -> impl Iterator<Item = (IntervalRange, i128)> {
         let accounts = self.accounts.iter().filter(|_| self.is_itemized());
         let notes = accounts.map(|(id, account)| {
-            let period = account.period().filter(|it| it.length() > 0);
+            let period = account.period().filter(|days| days.length() > 0);
             let noted = self.all.restated(*id, self.month).noted_net_use;
             (period.unwrap_or(self.period()), noted)
         });
         let invoices = (!self.is_itemized()).then(|| (self.period(), self.net_use()));
-        let sub_meters = self.undeducted().map(|it| (self.with_lead(it.0), it.1));
+        let sub_meters = self
+            .undeducted()
+            .map(|entry| (self.with_lead(entry.0), entry.1));
         notes
             .chain(sub_meters)
             .chain(invoices)
-            .filter(|it| it.1 != 0)
+            .filter(|entry| entry.1 != 0)
     }
 }
 
@@ -216,16 +218,18 @@ impl GridRegisters {
         let mut all = GridRegisters::default();
         for month in months {
             let main = month.main_meter();
-            let is_read = main.is_some_and(|it| it.0 == GridSource::MainMeter);
+            let is_read = main.is_some_and(|stated| stated.0 == GridSource::MainMeter);
             let bill = month.close.utility_bill.as_ref();
-            let added = month.utility_lines().map_or(0, |it| it.added_losses.0);
+            let added = month
+                .utility_lines()
+                .map_or(0, |lines| lines.added_losses.0);
 
             let [metered, billed] = match kind {
                 MeterKind::Export => [month.metered_export(), month.billed_export()]
-                    .map(|it| Some(it?.energy.0.into())),
+                    .map(|export| Some(export?.energy.0.into())),
                 _ => [
                     main.map(|(_, (imported, _))| imported.0.into()),
-                    bill.map(|it| i128::from(it.imported.0) - i128::from(added)),
+                    bill.map(|utility| i128::from(utility.imported.0) - i128::from(added)),
                 ],
             };
             all.main.push(month.main_period(), metered, is_read);

@@ -20,9 +20,10 @@ impl Books {
         }
 
         let all = Reconciler::new(self, inputs, &|_| None, self.check_balances(inputs));
-        let unexplained = rates
-            .iter()
-            .filter(|(month, rate)| all.month(**month).is_some_and(|it| !it.explains(rate)));
+        let unexplained = rates.iter().filter(|(month, rate)| {
+            all.month(**month)
+                .is_some_and(|closed| !closed.explains(rate))
+        });
         unexplained
             .flat_map(|(month, rate)| rate.events.iter().map(|event| (*event, *month)))
             .collect()
@@ -48,8 +49,8 @@ impl ClosedMonth<'_> {
             let use_of = |point| {
                 account
                     .signed_meters()
-                    .filter(|it| it.0 == point)
-                    .map(|it| it.1)
+                    .filter(|entry| entry.0 == point)
+                    .map(|entry| entry.1)
                     .sum::<i128>()
             };
             let common: i128 = rate
@@ -69,7 +70,7 @@ impl ClosedMonth<'_> {
         let losses = losses.filter(|_| rate.shares_losses && recorded.losses.is_some());
         let shared = SharedEnergy {
             common_use: recorded.common_use.min(WattHours(narrow(common_use))),
-            losses: losses.map(|it| WattHours(narrow(it))),
+            losses: losses.map(|energy| WattHours(narrow(energy))),
             basis: WattHours(narrow(basis)),
             ..recorded
         };
@@ -113,7 +114,7 @@ impl ClosedMonth<'_> {
             .close
             .utility_bill
             .as_ref()
-            .map(|it| (it.imported, it.exported));
+            .map(|utility| (utility.imported, utility.exported));
 
         for change in self.listed_changes().into_iter().rev() {
             match change {

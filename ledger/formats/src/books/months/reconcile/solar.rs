@@ -31,7 +31,7 @@ fn sum(figures: impl Iterator<Item = Figure>) -> Figure {
 }
 
 fn difference(whole: Figure, part: Figure) -> Figure {
-    (whole + part.map(|it| -it)).map(|it| it.max(0))
+    (whole + part.map(|energy| -energy)).map(|energy| energy.max(0))
 }
 
 /// A figure that counts as measured only if a further condition holds.
@@ -40,7 +40,7 @@ fn provided(figure: Figure, is_measured: bool) -> Figure {
 }
 
 fn energy(figure: Figure) -> Observed<WattHours> {
-    figure.map(|it| WattHours(narrow(it)))
+    figure.map(|energy| WattHours(narrow(energy)))
 }
 
 fn flows(generated: Figure, surplus: Figure, exported: Figure) -> SolarFlows {
@@ -66,21 +66,24 @@ impl ClosedMonth<'_> {
         let outputs = self.outputs();
         let lacks_plant = self.has_unbilled_plant();
         let total = |part: fn(&Output<'_>) -> Figure| match sum(outputs.iter().map(part)) {
-            billed if lacks_plant => Observed::new(billed.value().filter(|it| *it > 0), false),
+            billed if lacks_plant => {
+                Observed::new(billed.value().filter(|energy| *energy > 0), false)
+            }
             all => all,
         };
-        let generated = total(|it| it.generated);
-        let surplus = total(|it| it.surplus);
+        let generated = total(|output| output.generated);
+        let surplus = total(|output| output.surplus);
         let from_grid = self.export_by_grid(&outputs);
         let has_all_sellers = !lacks_plant && self.unread_sellers().next().is_none();
         let by_points = self.export_of_points().filter(|_| has_all_sellers);
         // A restatement names no interval, so it never adds green energy.
-        let by_points = by_points.map(|it| (it + self.restated_sum(|it| it.generated)).max(0));
+        let by_points = by_points
+            .map(|energy| (energy + self.restated_sum(|restated| restated.generated)).max(0));
         let exported = match surplus.value() {
             Some(0) => surplus,
             most => from_grid
                 .unwrap_or(Observed::new(by_points, false))
-                .map(|it| it.min(most.unwrap_or(it))),
+                .map(|energy| energy.min(most.unwrap_or(energy))),
         };
 
         let mut figures = ParkFigures {
@@ -96,12 +99,12 @@ impl ClosedMonth<'_> {
 
         let tradable: i128 = outputs
             .iter()
-            .map(|it| i128::from(it.plant.inputs.tradable.0))
+            .map(|output| i128::from(output.plant.inputs.tradable.0))
             .sum();
         let unused = difference(generated, green).value().unwrap_or(0);
         let sold_twice = (tradable - unused).min(green.value().unwrap_or(0)).max(0);
 
-        let feed_in = self.weighted_feed_in(outputs.iter(), |it| it.generated);
+        let feed_in = self.weighted_feed_in(outputs.iter(), |output| output.generated);
         let resold = balance.credited_exports.zip(exported.value());
         let resold = resold
             .filter(|_| !self.has_unknown_output())
@@ -114,17 +117,17 @@ impl ClosedMonth<'_> {
             total: flows(generated, surplus, exported),
             plants: outputs
                 .iter()
-                .map(|it| self.plant_account(it, surplus, exported))
+                .map(|output| self.plant_account(output, surplus, exported))
                 .collect(),
             is_export_from_grid: from_grid.is_some(),
             consumption: energy(figures.used),
             green: energy(green),
             resold,
             registered_for_sale: WattHours(narrow(sold_twice)),
-            feed_in: feed_in.map(|it| Price(narrow(it))),
+            feed_in: feed_in.map(|price| Price(narrow(price))),
             underpaid: self
                 .underpaid(&outputs, feed_in)
-                .map(|it| Money(narrow(it))),
+                .map(|amount| Money(narrow(amount))),
             lacks_load_curve: exported.value().is_none() && has_all_sellers,
         })
     }
@@ -145,7 +148,7 @@ impl ClosedMonth<'_> {
     /// Whether every interval of a meter was measured.
     fn has_intervals(&self, participant: ParticipantId, row: &BilledPeriod) -> bool {
         self.bill_details(participant)
-            .is_some_and(|it| !it.estimated.contains(&row.meter))
+            .is_some_and(|details| !details.estimated.contains(&row.meter))
     }
 
     /// Whether registers or intervals give a meter's total over a known period.
@@ -155,7 +158,7 @@ impl ClosedMonth<'_> {
 
     fn outputs(&self) -> Vec<Output<'_>> {
         let plants = self.plants();
-        let metered = Vec::from_iter(plants.iter().map(|it| self.metered_surplus(it)));
+        let metered = Vec::from_iter(plants.iter().map(|plant| self.metered_surplus(plant)));
 
         // A bill has one sum of sales, of which the plants without a meter for it made the rest.
         let surplus = |(plant, own): (&Plant<'_>, &Option<Figure>)| {
@@ -178,11 +181,18 @@ impl ClosedMonth<'_> {
 
     /// What left a point that only generates, or that has an export meter and nothing else to sell.
     fn metered_surplus(&self, plant: &Plant<'_>) -> Option<Figure> {
-        if plant.rows.iter().any(|it| it.is_deducted || is_battery(it)) {
+        if plant
+            .rows
+            .iter()
+            .any(|row| row.is_deducted || is_battery(row))
+        {
             return None;
         }
 
-        let only_generates = plant.rows.iter().all(|it| it.kind == MeterKind::Generation);
+        let only_generates = plant
+            .rows
+            .iter()
+            .all(|row| row.kind == MeterKind::Generation);
         let kind = if only_generates {
             MeterKind::Generation
         } else {
@@ -190,11 +200,11 @@ impl ClosedMonth<'_> {
         };
         let period = plant
             .meters(kind)
-            .map(|it| it.period)
+            .map(|row| row.period)
             .reduce(IntervalRange::span)?;
         let is_read = plant
             .meters(kind)
-            .all(|it| self.has_total(plant.participant, it));
+            .all(|row| self.has_total(plant.participant, row));
         Some(Observed::new(
             plant.metered(kind),
             is_read && period == plant.period,
@@ -215,9 +225,14 @@ impl ClosedMonth<'_> {
             && plant
                 .rows
                 .iter()
-                .all(|it| !it.is_deducted && self.has_intervals(plant.participant, it));
+                .all(|row| !row.is_deducted && self.has_intervals(plant.participant, row));
         let sold = difference(Observed::new(Some(details.sold), is_measured), others);
-        sold.map(|it| it.saturating_mul(own).checked_div(whole).unwrap_or(it))
+        sold.map(|energy| {
+            energy
+                .saturating_mul(own)
+                .checked_div(whole)
+                .unwrap_or(energy)
+        })
     }
 
     /// True-ups and notes change the generation and the surplus alike, and name no interval.
@@ -226,7 +241,7 @@ impl ClosedMonth<'_> {
         let is_as_billed = plant.restated == 0 && !changes.has_energy_notes;
         let is_read = plant
             .meters(MeterKind::Generation)
-            .all(|it| self.has_total(plant.participant, it));
+            .all(|row| self.has_total(plant.participant, row));
 
         let generated = plant
             .generated()
@@ -235,7 +250,7 @@ impl ClosedMonth<'_> {
         let left = surplus
             .value()
             .filter(|_| !self.has_unknown_surplus(&plant))
-            .map(|it| (it + plant.restated).clamp(0, most));
+            .map(|energy| (energy + plant.restated).clamp(0, most));
         Output {
             generated: Observed::new(generated, is_read && is_as_billed),
             surplus: Observed::new(left, surplus.is_measured() && is_as_billed),
@@ -246,17 +261,19 @@ impl ClosedMonth<'_> {
     /// The main meter's export or the utility's, whichever covers the plants' days. If neither
     /// does, the nearer one is prorated.
     fn export_by_grid(&self, outputs: &[Output<'_>]) -> Option<Figure> {
-        let periods = outputs.iter().map(|it| self.with_lead(it.plant.period));
+        let periods = outputs
+            .iter()
+            .map(|output| self.with_lead(output.plant.period));
         let whole = periods.clone().reduce(IntervalRange::span)?;
 
-        let candidates = self.stated_exports().map(|it| {
-            let period = match it.source {
+        let candidates = self.stated_exports().map(|export| {
+            let period = match export.source {
                 GridSource::MainMeter => self.grid_period(),
                 _ => self.period(),
             };
-            let is_exact = it.source != GridSource::MainMeterProrated
-                && periods.clone().all(|it| it == period);
-            (is_exact, period, i128::from(it.energy.0))
+            let is_exact = export.source != GridSource::MainMeterProrated
+                && periods.clone().all(|other| other == period);
+            (is_exact, period, i128::from(export.energy.0))
         });
         let (is_exact, period, exported) =
             candidates.min_by_key(|(is_exact, period, _)| (!is_exact, period.distance(whole)))?;
@@ -264,7 +281,7 @@ impl ClosedMonth<'_> {
         // A plant that started or ended during the month has all of its export.
         let is_partial = period.span(whole) == period
             && period.distance(whole) > 0
-            && self.reading_period().is_none_or(|it| it.day == 1);
+            && self.reading_period().is_none_or(|reading| reading.day == 1);
         let prorated = if is_partial {
             exported
         } else {
@@ -287,7 +304,7 @@ impl ClosedMonth<'_> {
         let own_export = match (output.surplus.value(), surplus.value()) {
             (Some(0), _) => output.surplus,
             (Some(own), Some(all)) => {
-                let part = exported.map(|it| it.saturating_mul(own) / all.max(1));
+                let part = exported.map(|energy| energy.saturating_mul(own) / all.max(1));
                 provided(
                     part,
                     own == all && surplus.is_measured() || exported.value() == Some(0),
@@ -305,11 +322,11 @@ impl ClosedMonth<'_> {
             rated_w: plant.rated_w,
             registered_w: plant
                 .rated_w
-                .filter(|it| *it != registered_w)
+                .filter(|watts| *watts != registered_w)
                 .and(Some(registered_w)),
             feed_in: plant.inputs.feed_in,
             linked_for_sale: plant.inputs.tradable,
-            daily_yield: daily_yield.map(|it| WattHours(narrow(it))),
+            daily_yield: daily_yield.map(|energy| WattHours(narrow(energy))),
             energy: flows(output.generated, output.surplus, own_export),
         }
     }
@@ -317,10 +334,11 @@ impl ClosedMonth<'_> {
     /// It is measured if all meters were read for the same days. Behind a two-way meter, it
     /// includes the generation.
     fn consumption(&self, generated: Figure) -> Figure {
-        let billed = self.sum(|it| it.net_use() + it.metered(MeterKind::Generation));
-        let used = billed + self.restated_sum(|it| it.used);
-        let is_restated =
-            self.restated_sum(|it| (it.has_true_ups || it.has_energy_notes).into()) > 0;
+        let billed = self.sum(|account| account.net_use() + account.metered(MeterKind::Generation));
+        let used = billed + self.restated_sum(|restated| restated.used);
+        let is_restated = self
+            .restated_sum(|restated| (restated.has_true_ups || restated.has_energy_notes).into())
+            > 0;
         let is_measured = !self.close.sums.has_estimates && !is_restated;
         Observed::new(generated.value().and(Some(used)), is_measured)
     }
@@ -332,8 +350,13 @@ impl ClosedMonth<'_> {
         outputs: impl Iterator<Item = &'a Output<'a>>,
         weight: fn(&Output<'_>) -> Figure,
     ) -> Option<i128> {
-        let is_fixed = self.solar_inputs().is_some_and(|it| !it.has_spot_feed_in);
-        let of_park = self.inputs.filter(|_| is_fixed).map(|it| it.feed_in);
+        let is_fixed = self
+            .solar_inputs()
+            .is_some_and(|inputs| !inputs.has_spot_feed_in);
+        let of_park = self
+            .inputs
+            .filter(|_| is_fixed)
+            .map(|inputs| inputs.feed_in);
         let mut value = 0_i128;
         let mut energy = 0;
 
@@ -358,9 +381,11 @@ impl ClosedMonth<'_> {
         for (id, account) in self
             .accounts
             .iter()
-            .filter(|it| it.0 != self.close.sums.landlord)
+            .filter(|entry| entry.0 != self.close.sums.landlord)
         {
-            let own = outputs.iter().filter(|it| it.plant.participant == *id);
+            let own = outputs
+                .iter()
+                .filter(|output| output.plant.participant == *id);
             let Some(details) = self
                 .bill_details(*id)
                 .filter(|_| own.clone().next().is_some())
@@ -368,15 +393,15 @@ impl ClosedMonth<'_> {
                 continue;
             };
 
-            let price = self.weighted_feed_in(own, |it| it.surplus);
-            let price = match (paid, price.zip(weighted.filter(|it| *it > 0))) {
+            let price = self.weighted_feed_in(own, |output| output.surplus);
+            let price = match (paid, price.zip(weighted.filter(|weight| *weight > 0))) {
                 (Some(paid), Some((price, weighted))) => {
                     Some(price.saturating_mul(paid) / weighted)
                 }
                 _ => paid.or(price),
             };
-            due = due.saturating_add(price.map_or(details.feed_in_revenue, |it| {
-                it.saturating_mul(details.fed_in)
+            due = due.saturating_add(price.map_or(details.feed_in_revenue, |paid_price| {
+                paid_price.saturating_mul(details.fed_in)
             }));
             received += details.feed_in_revenue;
             traded += details.revenue - details.feed_in_revenue;

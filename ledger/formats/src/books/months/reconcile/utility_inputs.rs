@@ -64,9 +64,10 @@ impl<'a> ClosedMonth<'a> {
         line: Option<&DemandLine>,
     ) -> UtilityInputs<'a> {
         let charges = self.utility_charges();
-        let explained = lines.filter(|it| charges.is_some_and(|charges| it.explain(charges)));
-        let demand = line.map(|it| BasicCharge::demand(it.watts, it.price));
-        let basic = match lines.and_then(|it| it.basic) {
+        let explained =
+            lines.filter(|stated| charges.is_some_and(|charges| stated.explain(charges)));
+        let demand = line.map(|demand| BasicCharge::demand(demand.watts, demand.price));
+        let basic = match lines.and_then(|stated| stated.basic) {
             Some(own) if own.is_capacity => Some(own),
             None if explained.is_some() => None,
             own => demand.or(own),
@@ -78,18 +79,22 @@ impl<'a> ClosedMonth<'a> {
     pub(super) fn band_prices(&self, inputs: UtilityInputs<'_>) -> Option<BandPrices<'a>> {
         let lines = inputs.explained?;
         let mut known = self.all.inputs.restored.hours.get(&self.month)?.iter();
-        let energies = lines.energies?.map(|it| i128::from(it.0));
+        let energies = lines.energies?.map(|energy| i128::from(energy.0));
         let mean = average_price(lines.energy_charge()?, energies.iter().sum());
         let imported = self.close.utility_bill.as_ref()?.imported;
         let remainder = lines.billed_remainder(self.utility_charges()?, imported, false)?;
         let remainder = i128::from(remainder.0);
 
-        let costs = lines.prices.map(|it| Some(i128::from(it?.0) + remainder));
+        let costs = lines
+            .prices
+            .map(|price| Some(i128::from(price?.0) + remainder));
         Some(BandPrices {
             energies,
             prices: lines.prices,
-            hours: known.find(|it| it.windows == lines.windows)?,
-            mean: mean.map(|it| it + remainder).filter(|it| *it > 0)?,
+            hours: known.find(|set| set.windows == lines.windows)?,
+            mean: mean
+                .map(|price| price + remainder)
+                .filter(|price| *price > 0)?,
             costs,
             measured_costs: costs,
             oversold: None,
@@ -98,7 +103,8 @@ impl<'a> ClosedMonth<'a> {
 
     /// Whether registers or intervals give the hours of all of a bill's energy.
     pub(super) fn is_timed(&self, id: ParticipantId) -> bool {
-        self.bill_details(id).is_some_and(|it| it.untimed == 0)
+        self.bill_details(id)
+            .is_some_and(|details| details.untimed == 0)
     }
 
     /// Values the kWh that were billed in a band beyond its supply at the prices of the bands in
@@ -118,11 +124,16 @@ impl<'a> ClosedMonth<'a> {
         bands.oversold = bands.oversold_band(&billed, &supplies, elsewhere);
 
         // A reading period has other days than the utility's month at one end.
-        let day = self.reading_period().map_or(1, |it| i128::from(it.day));
+        let day = self
+            .reading_period()
+            .map_or(1, |reading| i128::from(reading.day));
         let days = MONTH_DAYS + (day - 1).min(32 - day);
         for (band, cost) in bands.measured_costs.iter_mut().enumerate() {
             let excess = billed[band] - supplies[band].saturating_mul(days) / MONTH_DAYS;
-            if let Some(cost) = cost.as_mut().filter(|it| excess > 0 && **it > elsewhere) {
+            if let Some(cost) = cost
+                .as_mut()
+                .filter(|price| excess > 0 && **price > elsewhere)
+            {
                 *cost -= (*cost - elsewhere).saturating_mul(excess) / billed[band].max(1);
             }
         }
@@ -139,7 +150,7 @@ impl<'a> ClosedMonth<'a> {
             for (price, energy) in by_price.into_iter().flatten() {
                 // A price that spans several bands says nothing about any one of them.
                 let intervals = bands.intervals_at(*price, &points).into_iter().flatten();
-                let own = Vec::from_iter((0..BANDS).zip(intervals).filter(|it| *it.1 > 0));
+                let own = Vec::from_iter((0..BANDS).zip(intervals).filter(|entry| *entry.1 > 0));
                 if let [(band, _)] = own[..] {
                     sums[band] = sums[band].saturating_add(*energy);
                 }
@@ -151,15 +162,15 @@ impl<'a> ClosedMonth<'a> {
     /// The utility's kWh in each band plus all generation and discharge. A reading period can be
     /// longer than the utility's month.
     fn band_supplies(&self, bands: &BandPrices<'_>, billed: &[i128; BANDS]) -> [i128; BANDS] {
-        let own = self.sum(|it| {
+        let own = self.sum(|account| {
             let kinds = [
                 MeterKind::Generation,
                 MeterKind::Discharge,
                 MeterKind::Export,
             ];
-            kinds.map(|kind| it.metered(kind).max(0)).iter().sum()
+            kinds.map(|kind| account.metered(kind).max(0)).iter().sum()
         });
-        let own = own + self.restated_sum(|it| it.generated).max(0);
+        let own = own + self.restated_sum(|restated| restated.generated).max(0);
         let supplied = bands
             .energies
             .iter()
@@ -224,8 +235,10 @@ impl BandPrices<'_> {
     /// The number of intervals in each band in which some points pay a price.
     fn intervals_at(&self, price: Option<Price>, points: &[PointId]) -> Option<&[u32; BANDS]> {
         let price = price?;
-        let mut tariffs = points.iter().filter_map(|it| self.hours.points.get(it));
-        tariffs.find_map(|it| self.hours.prices.get(&(*it, price)))
+        let mut tariffs = points
+            .iter()
+            .filter_map(|point| self.hours.points.get(point));
+        tariffs.find_map(|tariff| self.hours.prices.get(&(*tariff, price)))
     }
 
     /// The mean price in some intervals of each band, with each band's import spread over its

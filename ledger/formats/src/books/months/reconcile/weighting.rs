@@ -73,19 +73,21 @@ impl<'a> ClosedMonth<'a> {
         let basic_charges = self.basic_charges(inputs, import, billed);
 
         let mut leases = import.leases.values();
-        let is_passed_on = leases.any(|it| it.demand_price > 0 || it.capacity_charge > 0);
-        let is_left_to_fees = inputs.basic.is_some_and(|it| it.price.0 > 0) && !is_passed_on;
+        let is_passed_on = leases.any(|lease| lease.demand_price > 0 || lease.capacity_charge > 0);
+        let is_left_to_fees = inputs.basic.is_some_and(|basic| basic.price.0 > 0) && !is_passed_on;
         let basic = basic_charges.first().filter(|_| is_left_to_fees);
-        let fees = self.sum(|it| it.grid.fees.max(0));
+        let fees = self.sum(|account| account.grid.fees.max(0));
 
         Some(Weighting {
             month: *self,
             import,
-            band_prices: self.band_prices(inputs).map(|it| self.within_supply(it)),
+            band_prices: self
+                .band_prices(inputs)
+                .map(|prices| self.within_supply(prices)),
             billed,
             charges: self.utility_charges()?,
             untimed: self.untimed_import(import),
-            fees: (basic.map_or(0, |it| it.amount.min(fees)), fees),
+            fees: (basic.map_or(0, |charge| charge.amount.min(fees)), fees),
             basic_charges,
         })
     }
@@ -100,7 +102,7 @@ impl<'a> ClosedMonth<'a> {
         let intervals = import.intervals.max(1);
         let mean = 4 * billed / intervals;
         let estimated = 4 * import.peak + 4 * (billed - import.energy).max(0) / intervals;
-        let peaks = match inputs.basic.filter(|it| !it.is_capacity) {
+        let peaks = match inputs.basic.filter(|charge| !charge.is_capacity) {
             Some(demand) => vec![i128::from(demand.watts).max(mean)],
             None if self.close.sums.has_estimates => {
                 vec![mean.min(estimated), estimated.max(self.sum_of_peaks())]
@@ -108,13 +110,15 @@ impl<'a> ClosedMonth<'a> {
             None => vec![estimated],
         };
 
-        let basic = inputs.basic.filter(|it| it.price.0 > 0);
+        let basic = inputs.basic.filter(|charge| charge.price.0 > 0);
         let prices = match basic {
             Some(it) => vec![i128::from(it.price.0).min(DEMAND_PRICE_MAX)],
             None if inputs.explained.is_some() => vec![0],
             None => vec![DEMAND_PRICE_MIN, DEMAND_PRICE_MAX],
         };
-        let capacity = basic.filter(|it| it.is_capacity).map(|it| it.watts.into());
+        let capacity = basic
+            .filter(|charge| charge.is_capacity)
+            .map(|charge| charge.watts.into());
 
         let mut all = Vec::new();
         for peak_w in peaks {
@@ -140,10 +144,10 @@ impl<'a> ClosedMonth<'a> {
         let bills = self
             .accounts
             .iter()
-            .filter_map(|it| self.bill_details(it.0));
+            .filter_map(|entry| self.bill_details(entry.0));
         let has_guessed_sun = self.close.sums.has_estimates && !self.plants().is_empty();
-        let covered = (self.sum(|it| it.purchased) - import.energy).max(0);
-        bills.map(|it| it.untimed).sum::<i128>() + covered * i128::from(has_guessed_sun)
+        let covered = (self.sum(|account| account.purchased) - import.energy).max(0);
+        bills.map(|details| details.untimed).sum::<i128>() + covered * i128::from(has_guessed_sun)
     }
 
     /// The park's peak if all points peaked together, in watts. A hand-read point without a
@@ -160,7 +164,7 @@ impl<'a> ClosedMonth<'a> {
         let unmeasured =
             rows.filter(|(row, _)| self.is_hand_read(row.meter) && !has_demand(row.point));
         let means = unmeasured.map(|(row, energy)| 4 * energy.max(0) / row.period.length().max(1));
-        self.sum(|it| it.demand_w) + (PEAK_TO_MEAN_MAX - 1) * means.sum::<i128>()
+        self.sum(|account| account.demand_w) + (PEAK_TO_MEAN_MAX - 1) * means.sum::<i128>()
     }
 }
 
@@ -173,7 +177,7 @@ impl Weighting<'_> {
         energy: i128,
         price: i128,
     ) -> WeightedEnergy {
-        let average = average_price(self.charges, self.billed).filter(|it| *it > 0);
+        let average = average_price(self.charges, self.billed).filter(|price| *price > 0);
         let Some((points, average)) = self.points(id, account, energy, price).zip(average) else {
             return WeightedEnergy {
                 highest: energy,
@@ -186,18 +190,21 @@ impl Weighting<'_> {
             self.basic_charges.iter().map(move |basic| {
                 let each = points
                     .iter()
-                    .map(|it| it.cost(whole(it.whole), charges, *basic));
+                    .map(|point| point.cost(whole(point.whole), charges, *basic));
                 each.fold(0, i128::saturating_add)
             })
         };
-        let cheap = |it: Estimate| (it.value - it.margin_to_fail()).max(it.value / 2);
+        let cheap = |estimate: Estimate| {
+            (estimate.value - estimate.margin_to_fail()).max(estimate.value / 2)
+        };
 
         let (covered, fees) = self.fees;
         let fee = saturating_mul_div(account.grid.fees.max(0), covered, fees);
-        let with_fee = costs(cheap, self.charges - covered).map(|it| it.saturating_add(fee));
+        let with_fee = costs(cheap, self.charges - covered).map(|cost| cost.saturating_add(fee));
         let highest = costs(cheap, self.charges).chain(with_fee).max();
-        let lowest = costs(|it| it.value, self.charges).min();
-        let [highest, lowest] = [highest, lowest].map(|it| it.map_or(energy, |it| it / average));
+        let lowest = costs(|estimate| estimate.value, self.charges).min();
+        let [highest, lowest] =
+            [highest, lowest].map(|cost| cost.map_or(energy, |amount| amount / average));
         WeightedEnergy { highest, lowest }
     }
 
@@ -233,22 +240,22 @@ impl Weighting<'_> {
             Some((own, Estimate::exact(bands.mean.saturating_mul(self.billed))))
         });
 
-        let prices = self.month.bill_details(id).map(|it| &it.prices);
-        let spread =
-            prices.and_then(|it| Some(i128::from(it.last()?.0) - i128::from(it.first()?.0)));
+        let prices = self.month.bill_details(id).map(|details| &details.prices);
+        let spread = prices
+            .and_then(|sorted| Some(i128::from(sorted.last()?.0) - i128::from(sorted.first()?.0)));
         let uncertain = self.untimed.saturating_mul(spread.unwrap_or(0)) / 2;
 
         let mut points = Vec::new();
         for (point, used) in used {
             let lease = self.import.leases.get(&point)?;
-            let value = Some(self.energy_cost(lease)).filter(|it| *it > 0)?;
+            let value = Some(self.energy_cost(lease)).filter(|cost| *cost > 0)?;
             let pays_basic = lease.demand_price > 0 || lease.capacity_charge > 0;
             points.push(PointCharges {
                 lease,
                 own: used
                     .max(1)
                     .saturating_mul((value / self.billed.max(1)).max(1)),
-                whole: at_utility.map_or(Estimate { value, uncertain }, |it| it.1),
+                whole: at_utility.map_or(Estimate { value, uncertain }, |priced| priced.1),
                 basic: used.max(1) * i128::from(pays_basic),
             });
         }
@@ -259,16 +266,16 @@ impl Weighting<'_> {
              of: for<'p> fn(&'p mut PointCharges<'_>) -> &'p mut i128| {
                 let total = points
                     .iter_mut()
-                    .map(|it| *of(it))
+                    .map(|point| *of(point))
                     .fold(0, i128::saturating_add);
                 for weight in points.iter_mut().map(of) {
                     let share = saturating_mul_div(*weight, SHARE_SCALE, total);
                     *weight = saturating_mul_div(amount, share, SHARE_SCALE);
                 }
             };
-        let own = energy.saturating_mul(at_utility.map_or(price, |it| it.0));
-        divide(&mut points, own, |it| &mut it.own);
-        divide(&mut points, account.demand, |it| &mut it.basic);
+        let own = energy.saturating_mul(at_utility.map_or(price, |priced| priced.0));
+        divide(&mut points, own, |point| &mut point.own);
+        divide(&mut points, account.demand, |point| &mut point.basic);
         Some(points)
     }
 }

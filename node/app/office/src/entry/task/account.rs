@@ -77,10 +77,10 @@ pub(super) fn payout(task: Task<'_>) -> FormOrChooser {
             .customer(id)
             .map(|it| it.party)
             .filter(|it| !it.bank_account.is_empty());
-        plan.preview.extend(party.map(|it| {
+        plan.preview.extend(party.map(|details| {
             (
                 tr!("Account number"),
-                format!("{} {}", it.bank, it.bank_account),
+                format!("{} {}", details.bank, details.bank_account),
             )
         }));
 

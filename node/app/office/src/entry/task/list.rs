@@ -420,11 +420,11 @@ impl Task<'_> {
         let pending = Vec::from_iter(planned.iter().map(|it| it.action.clone()));
         let (applied, skipped): (Vec<_>, Vec<_>) =
             differences.iter().partition(|it| it.is_applied(replace));
-        plan.notes.extend(skipped.iter().map(|it| {
-            if it.is_outdated {
-                replacement::outdated(&it.text)
+        plan.notes.extend(skipped.iter().map(|skip| {
+            if skip.is_outdated {
+                replacement::outdated(&skip.text)
             } else {
-                replacement::kept(&it.text)
+                replacement::kept(&skip.text)
             }
         }));
         let why = start
@@ -434,18 +434,18 @@ impl Task<'_> {
         let replaced = replacement::calculate(applied, (&pending, &why), self.records)
             .map_err(refusal_message)?;
         plan.notes
-            .extend(kept_since.filter(|_| replaced.is_some()).map(|it| {
+            .extend(kept_since.filter(|_| replaced.is_some()).map(|since| {
                 tr!(
                     "Closed months keep the old ratios and terms. To correct them too, import \
                      the changed rows from {}, and replace all values.",
-                    self.park.time(it)
+                    self.park.time(since)
                 )
             }));
 
         // Not every browser may sign details, and none a bank account or a key, so they come last.
-        let (mut details, first): (Vec<_>, Vec<_>) = planned.into_iter().partition(|it| {
+        let (mut details, first): (Vec<_>, Vec<_>) = planned.into_iter().partition(|step| {
             matches!(
-                it.action,
+                step.action,
                 Action::RecordParty { .. } | Action::AddKey { .. }
             )
         });

@@ -26,10 +26,10 @@ pub(super) fn handover(task: Task<'_>) -> FormOrChooser {
     let (mut form, meter) = task.about_meter(tr!("Hand over a meter"))?;
     let park = task.park;
     let points = park.registry.points.iter().filter(|it| it.until.is_none());
-    let choices = points.clone().map(|it| {
+    let choices = points.clone().map(|record| {
         (
-            it.point.id.0.to_string(),
-            directory::point_label(&it.point, park),
+            record.point.id.0.to_string(),
+            directory::point_label(&record.point, park),
         )
     });
 
@@ -105,8 +105,8 @@ pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
                 all_bands(&typed_bands(name, form)?),
             ))
         };
-        let key = form.optional("key", |it| {
-            it.parse::<PublicKey>()
+        let key = form.optional("key", |text| {
+            text.parse::<PublicKey>()
                 .map_err(|_| tr!("expected 64 hexadecimal digits"))
         })?;
         let mut change = MeterChange::new(

@@ -34,7 +34,7 @@ pub(super) fn plant(task: Task<'_>) -> FormOrChooser {
 
     task.finish(form, inputs, |form, task| {
         let from = form.required("from", |it| park.interval(it))?;
-        let wiring = form.required("wiring", |it| match it {
+        let wiring = form.required("wiring", |text| match text {
             "behind" => Ok(Wiring::BehindMeter),
             "before" => Ok(Wiring::BeforeMeter),
             _ => Err(tr!("Choose…")),

@@ -191,10 +191,10 @@ pub(super) fn park_prices(task: Task<'_>) -> FormOrChooser {
         let input = Input::new(name, InputKind::Number, label).hint(Some(hint));
         input.value(Some(shown::price(price)))
     };
-    let demand = monthly(first).map(|it| {
+    let demand = monthly(first).map(|lease| {
         let hint = tr!("Tenants pay it on their highest power of the month. 0 means no charge.");
         let label = tr!("Demand price, CNY/kW");
-        price("demand", label, Price(it.prices.demand), hint)
+        price("demand", label, Price(lease.prices.demand), hint)
     });
     let others = [
         price(

@@ -105,19 +105,19 @@ impl<'a> Unsigned<'a> {
             .requests
             .iter()
             .filter(|it| task::starts_by(&it.request, last, park));
-        let requests = requests.map(|it| {
+        let requests = requests.map(|request| {
             tr!(
                 "item {0} changes {1}, and still waits for wattle sign",
-                it.entry,
+                request.entry,
                 month
             )
         });
         let derived = self.derived_for(draft, review, park).into_iter();
-        let derived = derived.map(|it| {
+        let derived = derived.map(|pending| {
             if self.is_signable {
-                tr!("this is not in the drafts yet: {}", it.text)
+                tr!("this is not in the drafts yet: {}", pending.text)
             } else {
-                tr!("this still waits for wattle sign: {}", it.text)
+                tr!("this still waits for wattle sign: {}", pending.text)
             }
         });
         requests.chain(derived).collect()
@@ -401,10 +401,10 @@ fn warning(one: Override, text: String, doubt: DoubtCode, stops: bool) -> Warnin
 
 fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<Warning> {
     let report = ReconciliationReport::among(own, &park.registry.participants);
-    let bills = own.failed_bills().map(|it| {
+    let bills = own.failed_bills().map(|bill| {
         warning(
-            it.to_override(own.month),
-            report.bill_failure(it),
+            bill.to_override(own.month),
+            report.bill_failure(bill),
             DoubtCode::FailedChecks,
             true,
         )

@@ -95,7 +95,9 @@ pub fn calculate(
         let notes = pricing.notes(ledger.state(), &calculated, (reason, hash));
 
         let changed = request.months.iter().rfind(|it| !it.actions.is_empty());
-        let cites = |it: &Note| it.evidence == hash && Some(it.month) == changed.map(|it| it.month);
+        let cites = |correction: &Note| {
+            correction.evidence == hash && Some(correction.month) == changed.map(|it| it.month)
+        };
         let is_cited = notes.iter().chain(calculated).any(cites)
             || park
                 .registry

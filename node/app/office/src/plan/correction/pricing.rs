@@ -130,13 +130,13 @@ impl Pricing {
     /// The closed months that `add_month` needs, in order.
     pub fn months(&self) -> Vec<LocalMonth> {
         let requested = || self.request.iter().map(|it| &it.whole);
-        let is_needed = |it: &&ClosedMonth| {
+        let is_needed = |correction: &&ClosedMonth| {
             let mut all = self.corrections.iter().chain(requested());
-            all.any(|own| own.concerns(it.month, it.last))
+            all.any(|own| own.concerns(correction.month, correction.last))
         };
-        let is_subject = |it: &&ClosedMonth| {
+        let is_subject = |correction: &&ClosedMonth| {
             let mut new = self.corrections[self.settled..].iter().chain(requested());
-            new.any(|own| own.concerns(it.month, it.last))
+            new.any(|own| own.concerns(correction.month, correction.last))
         };
         let last = self.months.iter().rfind(is_subject).map(|it| it.month);
         let needed = self.months.iter().filter(is_needed).map(|it| it.month);

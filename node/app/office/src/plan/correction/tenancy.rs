@@ -183,10 +183,10 @@ impl WorkingCopy {
             .map(|at| (tenancy.point_of(row, at), meter, at));
         let others = Vec::from_iter(holders.filter(|it| it.0 != point && it.2 < until));
 
-        self.perform(others.iter().map(|it| Action::AssignMeter {
+        self.perform(others.iter().map(|assignment| Action::AssignMeter {
             meter,
             point,
-            from: it.2,
+            from: assignment.2,
         }))?;
         Ok(others)
     }
@@ -229,8 +229,8 @@ impl WorkingCopy {
                 };
                 self.occupy(&successor, first, at, context)?;
             } else if is_successor {
-                self.perform(lost().map(|it| Action::AssignMeter {
-                    meter: it.1,
+                self.perform(lost().map(|assignment| Action::AssignMeter {
+                    meter: assignment.1,
                     point: id,
                     from: until,
                 }))?;
@@ -277,12 +277,13 @@ fn own_points(state: &State, wanted: &Tenancy, from: DeliveryInterval) -> Vec<Po
                 .any(|it| it.1 == point.id)
         })
     };
-    let is_own = |it: &&Point| {
-        let end = end_of(state, it.id);
+    let is_own = |record: &&Point| {
+        let end = end_of(state, record.id);
         // An end at the start of an open month can still be moved.
-        let overlaps = end > it.from && end >= from && it.from < wanted.until.unwrap_or(NO_END);
-        is_same_unit(it, &wanted.point)
-            && (it.id == wanted.point.id || has_its_meter(it))
+        let overlaps =
+            end > record.from && end >= from && record.from < wanted.until.unwrap_or(NO_END);
+        is_same_unit(record, &wanted.point)
+            && (record.id == wanted.point.id || has_its_meter(record))
             && overlaps
     };
 

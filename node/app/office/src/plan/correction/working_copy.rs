@@ -191,13 +191,16 @@ impl WorkingCopy {
     ) -> Option<&Point> {
         let last = at.last_of_month(self.park().offset());
         let real = context.points.iter().find(|it| it.id == id);
-        let billed = self.registry.points.iter().filter(|it| {
-            let is_same = real.map_or(it.point.id == id, |real| {
-                (real.participant, real.building) == (it.point.participant, it.point.building)
+        let billed = self.registry.points.iter().filter(|record| {
+            let is_same = real.map_or(record.point.id == id, |real| {
+                (real.participant, real.building)
+                    == (record.point.participant, record.point.building)
             });
             is_same
-                && it.point.from <= last
-                && it.until.is_none_or(|end| end > at.max(it.point.from))
+                && record.point.from <= last
+                && record
+                    .until
+                    .is_none_or(|end| end > at.max(record.point.from))
         });
         billed.map(|it| &it.point).min_by_key(|it| it.id != id)
     }
@@ -312,9 +315,9 @@ impl WorkingCopy {
         from: DeliveryInterval,
     ) -> Vec<Action> {
         let all = |change: &SetupChange| {
-            amendments(self.state(), meter, from, &self.reason, |it| {
-                it.rated_w = change.rated_w.unwrap_or(it.rated_w);
-                let old = &mut it.setup;
+            amendments(self.state(), meter, from, &self.reason, |amendment| {
+                amendment.rated_w = change.rated_w.unwrap_or(amendment.rated_w);
+                let old = &mut amendment.setup;
                 let new = change.clone();
                 old.asset = new.asset.or(old.asset.take());
                 old.periodic = new.periodic.unwrap_or(old.periodic);

@@ -188,8 +188,8 @@ fn calculations<'a>(
         .leases()
         .into_iter()
         .flat_map(|it| it.average_prices.iter().rev());
-    all.filter(move |it| {
-        it.inputs.is_some_and(|it| {
+    all.filter(move |applied| {
+        applied.inputs.is_some_and(|it| {
             (it.month, it.amount, it.imported) == (month, bill.amount, bill.imported)
         })
     })

@@ -171,9 +171,9 @@ pub(crate) fn tariff_prices(month: LocalMonth, park: Park<'_>) -> [Option<Price>
 
     let mut prices = [None; BANDS];
     for kind in DayKind::ALL {
-        let own = version.and_then(|it| {
-            let bands = Bands::of(it, park.registry).day(month, kind)?;
-            Some(bands.into_iter().zip(bands::day(it, month, kind)?))
+        let own = version.and_then(|tariff| {
+            let bands = Bands::of(tariff, park.registry).day(month, kind)?;
+            Some(bands.into_iter().zip(bands::day(tariff, month, kind)?))
         });
         for (band, price) in own.into_iter().flatten() {
             prices[usize::from(band)].get_or_insert(price);
@@ -240,9 +240,9 @@ fn at_own_prices(month: LocalMonth, park: Park<'_>, records: &dyn Records) -> Pl
 pub fn has_trades(draft: &DraftMonth) -> bool {
     use LineKind::{ForwardBought, ForwardSold, SupplyBought, SupplySold};
     let mut lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
-    lines.any(|it| {
+    lines.any(|line| {
         matches!(
-            it.kind,
+            line.kind,
             ForwardBought | ForwardSold | SupplyBought | SupplySold
         )
     })

@@ -77,11 +77,11 @@ pub(super) fn share(
 /// Whether a meter has only its opening register. The reconciliation also calls a meter unread in
 /// the month that ends its estimates with a reading.
 fn has_only_opening(draft: &DraftMonth, reconciliation: &Reconciliation) -> bool {
-    let ends_estimates = |it: &BilledMeter| {
-        it.first <= it.last
-            && it.closing.is_some_and(|read| read.interval == it.last)
-            && !it.is_read_at_ends()
-            && it.estimated > 0
+    let ends_estimates = |row: &BilledMeter| {
+        row.first <= row.last
+            && row.closing.is_some_and(|read| read.interval == row.last)
+            && !row.is_read_at_ends()
+            && row.estimated > 0
     };
     let mut meters = draft.bills.iter().flat_map(|it| &it.meters);
     reconciliation.has_unread_meter && !meters.any(ends_estimates)
@@ -197,8 +197,8 @@ pub(super) fn corrected(
     };
 
     // The next month has already deducted the recorded overhang.
-    let added = |it: &Reconciliation| {
-        let own = it.loss_balance.filter(|it| it.last.is_some())?;
+    let added = |closed: &Reconciliation| {
+        let own = closed.loss_balance.filter(|it| it.last.is_some())?;
         Some(own.added.0 - own.overhang.0)
     };
     match added(now).zip(before.and_then(added)) {
@@ -225,9 +225,9 @@ fn without_balance(
         return None;
     }
 
-    let losses = |it: &Reconciliation| {
-        let exported = it.energy.exported.unwrap_or_default();
-        Some(it.energy.imported?.0 - exported.0 - it.energy.net_use.0)
+    let losses = |closed: &Reconciliation| {
+        let exported = closed.energy.exported.unwrap_or_default();
+        Some(closed.energy.imported?.0 - exported.0 - closed.energy.net_use.0)
     };
     if let Some(recorded) = recorded {
         return Some(WattHours(recorded.0 + losses(now)? - losses(before?)?));

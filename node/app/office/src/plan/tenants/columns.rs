@@ -396,11 +396,11 @@ fn opening_balance(row: &ListRow) -> Result<Option<Money>, Refusal> {
     for (name, is_usually_credit) in [("opening balance", true), ("opening debt", false)] {
         let amount =
             read(row, name, values::money_cell)?.or(clears(row, name).then_some(Money::ZERO));
-        let signed = amount.map(|it| {
+        let signed = amount.map(|value| {
             if is_credit.unwrap_or(is_usually_credit) {
-                it.0
+                value.0
             } else {
-                -it.0
+                -value.0
             }
         });
         total = total.into_iter().chain(signed).reduce(i64::saturating_add);

@@ -20,9 +20,9 @@ pub(super) fn assume_kinds(lines: &mut [Line], registry: &Registry) {
             continue;
         }
         let installed = registry.billing.iter().flat_map(|it| &it.meters);
-        let same = installed.filter(|it| {
-            line.asset.is_some() && it.setup(LATEST).asset == line.asset
-                || line.meter_id == Some(it.meter.0)
+        let same = installed.filter(|meter| {
+            line.asset.is_some() && meter.setup(LATEST).asset == line.asset
+                || line.meter_id == Some(meter.meter.0)
         });
         let kinds = same.map(|meter| registry.meters.iter().find(|it| it.id == meter.meter));
         line.meter = match Vec::from_iter(kinds)[..] {
@@ -36,13 +36,15 @@ pub(super) fn assume_kinds(lines: &mut [Line], registry: &Registry) {
 
 /// The most that the meters of a row's point can carry, in watts. `None` if it has no meter.
 pub(super) fn connection_w(line: &Line, lines: &[Line]) -> Option<u32> {
-    let own = lines.iter().filter(|it| {
-        (&it.participant, it.building, &it.group) == (&line.participant, line.building, &line.group)
-            && it.meter.is_some()
+    let own = lines.iter().filter(|other| {
+        (&other.participant, other.building, &other.group)
+            == (&line.participant, line.building, &line.group)
+            && other.meter.is_some()
     });
-    let capacity = |it: &Line| {
-        it.rated
-            .unwrap_or(carried_w(it.ratio.unwrap_or(Ratio::ONE)))
+    let capacity = |other: &Line| {
+        other
+            .rated
+            .unwrap_or(carried_w(other.ratio.unwrap_or(Ratio::ONE)))
     };
     own.map(capacity).reduce(u32::saturating_add)
 }

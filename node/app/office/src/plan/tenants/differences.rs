@@ -131,11 +131,11 @@ impl<'a> Finder<'a> {
     fn moved_in(&self, point: &Point) -> DeliveryInterval {
         let starts_month =
             point.from.minus(1) == point.from.minus(1).last_of_month(self.park.offset());
-        let earlier = self.park.registry.points.iter().filter(|it| {
-            (it.point.participant, it.point.building) == (point.participant, point.building)
-                && it
+        let earlier = self.park.registry.points.iter().filter(|record| {
+            (record.point.participant, record.point.building) == (point.participant, point.building)
+                && record
                     .until
-                    .is_some_and(|end| it.point.from < end && end < point.from)
+                    .is_some_and(|end| record.point.from < end && end < point.from)
         });
         match earlier.max_by_key(|it| it.until).filter(|_| starts_month) {
             Some(earlier) => self.moved_in(&earlier.point),
@@ -226,9 +226,12 @@ impl<'a> Finder<'a> {
 
     /// Whether a tenancy had this end before that was postponed or cancelled.
     fn has_ended_at(&mut self, point: &Point, end: DeliveryInterval) -> bool {
-        let is_earlier_part = |it: &RegisteredPoint| {
-            (it.point.participant, it.point.building, it.until)
-                == (point.participant, point.building, Some(end))
+        let is_earlier_part = |record: &RegisteredPoint| {
+            (
+                record.point.participant,
+                record.point.building,
+                record.until,
+            ) == (point.participant, point.building, Some(end))
         };
         let account = self.sources.account(point.participant);
         let mut changes = account.into_iter().flat_map(|it| it.invoices.backdated);
@@ -258,9 +261,12 @@ impl<'a> Finder<'a> {
         };
 
         if let Some(old) = &old {
-            let earlier = park.registry.points.iter().find(|it| {
-                (it.point.participant, it.point.building, it.point.from)
-                    == (point.participant, point.building, wanted.point.from)
+            let earlier = park.registry.points.iter().find(|record| {
+                (
+                    record.point.participant,
+                    record.point.building,
+                    record.point.from,
+                ) == (point.participant, point.building, wanted.point.from)
             });
             // The start of a tenancy that a later point continues is no difference.
             if earlier.is_none_or(|it| it.until == Some(it.point.from)) {

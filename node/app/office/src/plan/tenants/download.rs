@@ -185,9 +185,9 @@ pub fn example() -> Sheet {
     };
     let rows = Vec::from_iter((1..).zip(meters).map(row));
 
-    let is_used = |it: &(&str, &str)| {
-        ["opening balance", "legal name"].contains(&it.0)
-            || rows.iter().any(|row| row.0.contains_key(it.0))
+    let is_used = |column: &(&str, &str)| {
+        ["opening balance", "legal name"].contains(&column.0)
+            || rows.iter().any(|row| row.0.contains_key(column.0))
     };
     let columns = Vec::from_iter(LAYOUT.into_iter().filter(is_used));
     sheet(&columns, rows)

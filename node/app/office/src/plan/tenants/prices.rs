@@ -237,7 +237,7 @@ impl Planner<'_> {
             .plan
             .planned
             .iter_mut()
-            .filter_map(|it| match &mut it.action {
+            .filter_map(|step| match &mut step.action {
                 Action::RegisterPoint(point) => Some(point),
                 _ => None,
             });

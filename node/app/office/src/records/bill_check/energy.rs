@@ -149,9 +149,9 @@ impl<'a> Pricer<'a> {
             all
         });
         let own = self.state.billing.solar.feed_in(point, draft.last);
-        let terms = terms.iter().map(|it| ParkTerms {
-            feed_in: it.feed_in_of(own),
-            ..*it
+        let terms = terms.iter().map(|park_terms| ParkTerms {
+            feed_in: park_terms.feed_in_of(own),
+            ..*park_terms
         });
         let all = terms.flat_map(|it| prices.iter().map(move |price| price(&it)));
         let revenue = Cost::within(energy, all);

@@ -112,9 +112,9 @@ impl BilledMonths {
                 let account = self.account(bill.month, participant);
                 account.total = bill.total;
                 account.charges = Charges::of(bill);
-                account.follows_utility_bill = bill.lines.iter().any(|it| {
+                account.follows_utility_bill = bill.lines.iter().any(|line| {
                     matches!(
-                        it.kind,
+                        line.kind,
                         LineKind::CapRefund | LineKind::PowerFactor | LineKind::Overrun
                     )
                 });
@@ -216,10 +216,10 @@ impl ChangeLog {
         entry: u64,
         participant: Option<ParticipantId>,
     ) -> bool {
-        self.dismissals.iter().any(|it| {
-            it.month == month
-                && it.through >= entry
-                && participant.is_none_or(|id| it.participants.contains(&id))
+        self.dismissals.iter().any(|dismissal| {
+            dismissal.month == month
+                && dismissal.through >= entry
+                && participant.is_none_or(|id| dismissal.participants.contains(&id))
         })
     }
 }
@@ -434,9 +434,9 @@ impl<'a> Comparison<'a> {
 
         let occupied = |month| {
             let (first, last) = self.period(month);
-            let days = self.points_of(participant).map(|it| {
-                let end = it.until.map_or(last, |until| last.min(until.minus(1)));
-                length((first.max(it.point.from), end))
+            let days = self.points_of(participant).map(|record| {
+                let end = record.until.map_or(last, |until| last.min(until.minus(1)));
+                length((first.max(record.point.from), end))
             });
             days.sum::<u64>() * 10_000 / length((first, last)).max(1)
         };
@@ -476,9 +476,9 @@ impl<'a> Comparison<'a> {
                 .any(|(id, read)| *id == meter && overlaps(*read)),
             _ if !overlaps(period) => false,
             Subject::Point(point) => points.iter().any(|it| it.point.id == point),
-            Subject::Tariff(tariff) => points.iter().any(|it| {
-                account.points.contains_key(&it.point.id)
-                    && self.park.registry.lease(&it.point, period.1).tariff == tariff
+            Subject::Tariff(tariff) => points.iter().any(|record| {
+                account.points.contains_key(&record.point.id)
+                    && self.park.registry.lease(&record.point, period.1).tariff == tariff
             }),
             Subject::Park if logged.change.field != Field::LossUplift => {
                 account.follows_utility_bill || self.months.0[&month].has_average_price

@@ -86,8 +86,8 @@ fn wrong_roles(file: &str) -> Vec<String> {
 
 /// The totals of October's bills, in ascending order.
 fn totals(bills: &[String]) -> Vec<f64> {
-    let total = |it: &String| {
-        it.rsplit(' ')
+    let total = |line: &String| {
+        line.rsplit(' ')
             .next()
             .unwrap()
             .replace(',', "")

@@ -361,9 +361,9 @@ fn doubled_demand_price_counts_as_overcharge_beyond_the_utilitys_price() {
             .for_each(|it| it.metering = Metering::Bands);
         let import = main_meter(&tenants, losses);
         let average = cost(&import) / energy(&import, |_| true);
-        let planted = tenants.iter().map(|it| {
-            let allowed = 1.1 * cost(&it.load).max(energy(&it.load, |_| true) * average);
-            let excess = cost(&it.load) + peak_kw(&it.load) * DEMAND_PRICE - allowed;
+        let planted = tenants.iter().map(|tenant| {
+            let allowed = 1.1 * cost(&tenant.load).max(energy(&tenant.load, |_| true) * average);
+            let excess = cost(&tenant.load) + peak_kw(&tenant.load) * DEMAND_PRICE - allowed;
             excess * f64::from(excess > allowed / 100.0)
         });
         let planted: f64 = planted.sum();
@@ -434,9 +434,9 @@ fn other_honest_resellers_show_an_overcharge_below_ten_percent_of_the_utility_bi
 
 #[test]
 fn replacing_the_utilitys_demand_charge_after_close_makes_the_overcharge_unknown() {
-    let tenants = example().map(|it| Tenant {
+    let tenants = example().map(|tenant| Tenant {
         lease: ",,".to_owned(),
-        ..it
+        ..tenant
     });
     let import = main_meter(&tenants, 0.0);
     let mut office = with_utility_bill(metered_at(&tenants, [1.0, 1.3]), &import);

@@ -60,10 +60,10 @@ impl Mistake {
             EntryMistake::UtilityBill => self.tenant == 0,
             _ => true,
         };
-        let collides = |it: &Mistake| {
-            *it == self
-                || (is_exclusive(it) || is_exclusive(&self))
-                    && it.tenants().any(|own| self.tenants().contains(&own))
+        let collides = |other: &Mistake| {
+            *other == self
+                || (is_exclusive(other) || is_exclusive(&self))
+                    && other.tenants().any(|own| self.tenants().contains(&own))
         };
         fits && !others.iter().any(collides)
     }
@@ -80,8 +80,8 @@ fn mistakes(park: &Park, seed: u64) -> (Vec<Mistake>, bool) {
         let kind = kinds[turn % kinds.len()];
         let first = random.between(0, 5) as usize;
         let size = park.tenants.len();
-        let mut candidates = (first..first + size).map(|it| Mistake {
-            tenant: it % size,
+        let mut candidates = (first..first + size).map(|index| Mistake {
+            tenant: index % size,
             kind,
         });
         all.extend(candidates.find(|it| it.is_possible(park, &all)));
@@ -168,9 +168,9 @@ pub(super) fn run(park: &Park, seed: u64) {
 
 /// Enters the true tenant list, reading sheet and utility bill.
 fn enter_again(clerk: &mut Clerk<'_>, mistakes: &[Mistake]) {
-    let is_in_list = |it: &Mistake| {
+    let is_in_list = |mistake: &Mistake| {
         !matches!(
-            it.kind,
+            mistake.kind,
             EntryMistake::Reading | EntryMistake::Demand | EntryMistake::UtilityBill
         )
     };

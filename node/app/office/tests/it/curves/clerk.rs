@@ -128,7 +128,7 @@ impl<'a> Clerk<'a> {
         for (index, it) in truth.tenants.iter().enumerate() {
             let fixed_price = clerk.terms.fixed_price.filter(|_| index == 0);
             let cells = [fixed_price, clerk.terms.fees.get(index).copied()];
-            let lease = cells.map(|it| it.map_or(String::new(), |it| format!("{it:.2}")));
+            let lease = cells.map(|cell| cell.map_or(String::new(), |it| format!("{it:.2}")));
             let lease = lease.join(",");
             let (mode, profile) = if it.has_interval_meter {
                 ("interval", "")

@@ -364,8 +364,8 @@ impl Park {
         } else {
             site.meters.len()
         }];
-        let sign = |it: &Meter| {
-            if ["load", "import"].contains(&it.kind) {
+        let sign = |meter: &Meter| {
+            if ["load", "import"].contains(&meter.kind) {
                 1.0
             } else {
                 -1.0

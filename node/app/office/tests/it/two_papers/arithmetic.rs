@@ -158,9 +158,9 @@ impl Truth {
         let before = month
             .checked_sub(1)
             .filter(|_| self.story.reading_day >= 15);
-        let before = before.map(|it| {
-            let has_band = self.utility_bill(it).kwh.map(|kwh| kwh > 0.0);
-            let prices = self.stated_prices(it);
+        let before = before.map(|earlier| {
+            let has_band = self.utility_bill(earlier).kwh.map(|kwh| kwh > 0.0);
+            let prices = self.stated_prices(earlier);
             std::array::from_fn(|band| prices[band].filter(|_| has_band[band]))
         });
         let before: Bands<Option<f64>> = before.unwrap_or_default();

@@ -123,9 +123,9 @@ impl<'a> Clerk<'a> {
     /// The cells of a total register and of its bands.
     fn cells(&self, meter: usize, registers: Bands<i64>) -> String {
         let has_bands = self.truth.meters[meter].has_bands;
-        let bands = registers.map(|it| {
+        let bands = registers.map(|register| {
             if has_bands {
-                hundredths(it)
+                hundredths(register)
             } else {
                 String::new()
             }

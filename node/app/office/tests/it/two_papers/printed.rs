@@ -20,7 +20,7 @@ fn printed(document: &Document) -> (Vec<Vec<String>>, String) {
     let text = |html: &str| {
         let parts = html
             .split('<')
-            .map(|it| it.split_once('>').map_or(it, |it| it.1));
+            .map(|part| part.split_once('>').map_or(part, |it| it.1));
         String::from_iter(parts).trim().to_owned()
     };
     let rows = html.split("<tr").skip(1).map(|row| {

@@ -414,9 +414,9 @@ fn hours(province: &Province, random: &mut Random) -> Vec<[Vec<u8>; 4]> {
         };
         let windows = bands::windows(&tariff).unwrap();
         let band = |month: u8, kind: u8, quarter: u8| {
-            let own = windows.iter().find(|it| {
-                (it.months >> month) & u16::from(it.days >> kind) & 1 == 1
-                    && (it.from_quarter..it.until_quarter).contains(&quarter)
+            let own = windows.iter().find(|window| {
+                (window.months >> month) & u16::from(window.days >> kind) & 1 == 1
+                    && (window.from_quarter..window.until_quarter).contains(&quarter)
             });
             own.map_or(FLAT_BAND, |it| it.band)
         };

@@ -32,14 +32,14 @@ pub fn readings(
 #[deprecated(since = "0.4.0", note = "use `reviewed_tenants`")]
 #[allow(deprecated)]
 pub fn tenants(file: Parsed, review: Option<Result<Review, String>>, fields: &Fields) -> Markup {
-    let signable = review.iter().flatten().next().map(|it| Signable {
-        sign: Sign::new(&it.actions, String::new(), ""),
-        count: it.actions.len(),
-        doubts: it
+    let signable = review.iter().flatten().next().map(|planned| Signable {
+        sign: Sign::new(&planned.actions, String::new(), ""),
+        count: planned.actions.len(),
+        doubts: planned
             .codes
             .iter()
             .map(|code| code.name())
-            .zip(it.doubts.clone())
+            .zip(planned.doubts.clone())
             .collect(),
         ..Signable::default()
     });

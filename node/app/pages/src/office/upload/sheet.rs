@@ -70,11 +70,11 @@ pub fn preview(
     fields: &Fields,
     park: Park<'_>,
 ) -> Markup {
-    let is_in_menu = |it: &str| {
+    let is_in_menu = |question: &str| {
         sheet.is_some()
             && ["column:", "row:", "header=", "date="]
                 .iter()
-                .any(|start| it.starts_with(start))
+                .any(|start| question.starts_with(start))
     };
     grid::take_column_options(&mut file, |it| {
         sheet.is_some() && grid::column_of(it).is_some()

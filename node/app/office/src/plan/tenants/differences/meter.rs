@@ -23,7 +23,7 @@ impl Finder<'_> {
             return;
         };
         let since = tenancy
-            .and_then(|it| it.meters.iter().find(|it| it.0 == id))
+            .and_then(|record| record.meters.iter().find(|it| it.0 == id))
             .map(|it| it.1);
         let Some(meter) = self.park.installed(id).filter(|_| !row.is_new_meter) else {
             // A closed month's copy lacks a late meter's bands, and a successor has its own start.
@@ -190,7 +190,7 @@ impl Finder<'_> {
         let history = || {
             let account = owner.and_then(|it| self.sources.account(it));
             let corrections = account.into_iter().flat_map(|it| it.invoices.corrections);
-            let replaced = corrections.filter_map(|it| match it.change {
+            let replaced = corrections.filter_map(|correction| match correction.change {
                 MeteringChange::Meter { meter, before, .. } if meter == id => Some(before),
                 _ => None,
             });
@@ -248,9 +248,9 @@ impl Finder<'_> {
             _ => None,
         };
         let change = SetupChange {
-            asset: line.asset.clone().filter(|it| {
+            asset: line.asset.clone().filter(|asset| {
                 line.meter_id != Some(id.0)
-                    && Some(it) != old.asset.as_ref()
+                    && Some(asset) != old.asset.as_ref()
                     && !meter.setups.is_empty()
             }),
             periodic: line.is_periodic.filter(|it| *it != old.periodic),

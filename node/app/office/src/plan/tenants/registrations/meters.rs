@@ -295,10 +295,10 @@ impl<'a> Plan<'a> {
         let (old, new) = self.meters.split_at(registered);
 
         for meter in new.iter().filter(|it| it.line.is_some_and(has_key)) {
-            let twin = old.iter().find(|it| {
-                (it.point, it.kind) == (meter.point, meter.kind)
-                    && it.line.is_none()
-                    && (it.asset.is_none() || meter.asset.is_none())
+            let twin = old.iter().find(|other| {
+                (other.point, other.kind) == (meter.point, meter.kind)
+                    && other.line.is_none()
+                    && (other.asset.is_none() || meter.asset.is_none())
             });
             let doubt = twin.map(|it| adoption::second_meter_doubt(it.id));
             self.work.plan.doubts.extend(doubt);
@@ -342,9 +342,9 @@ impl<'a> Plan<'a> {
                 .or(by_asset));
         }
 
-        let is_named = |it: &MeterCandidate<'_>| {
-            it.asset.is_some()
-                && (line.asset.is_some() || self.lines.iter().any(|row| row.asset == it.asset))
+        let is_named = |other: &MeterCandidate<'_>| {
+            other.asset.is_some()
+                && (line.asset.is_some() || self.lines.iter().any(|row| row.asset == other.asset))
         };
         Ok(by_asset.or_else(|| {
             all().position(|it| {
@@ -360,10 +360,10 @@ impl<'a> Plan<'a> {
         point: Option<PointId>,
         kind: MeterKind,
     ) -> Result<(), Refusal> {
-        let is_listed = |it: &MeterCandidate<'_>| {
+        let is_listed = |other: &MeterCandidate<'_>| {
             self.lines
                 .iter()
-                .any(|row| (&row.asset, row.meter) == (&it.asset, Some(it.kind)))
+                .any(|row| (&row.asset, row.meter) == (&other.asset, Some(other.kind)))
         };
         let is_one_way = |kind| matches!(kind, MeterKind::Load | MeterKind::Generation);
         let mut same = self
