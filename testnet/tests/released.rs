@@ -15,8 +15,9 @@ use wattle_state::ledger::Ledger;
 /// the fifth netted. From the sixth on, they share a common area, and the seventh bills by reading
 /// periods. The eighth has a roof, an undelivered order and no main export meter. The ninth has a
 /// plant with its own price, pool limits, a restated factor and a utility bill without exports.
-/// The tenth comes from a billing sheet, and passes on the lines of its utility bills.
-const LOGS: [(&str, u64, &str); 10] = [
+/// The tenth comes from a billing sheet, and passes on the lines of its utility bills. The
+/// eleventh has grown to three voters, with gateways, payers and a demand charge divided by kVA.
+const LOGS: [(&str, u64, &str); 11] = [
     (
         "7532650",
         6_074,
@@ -66,6 +67,11 @@ const LOGS: [(&str, u64, &str); 10] = [
         "e2602c7d",
         40_489,
         "5bf5b724dfd6a9837740b1ccc6f6fb25383485759fe66d096cf0902b6789bddb",
+    ),
+    (
+        "973a928b",
+        32_872,
+        "aca510ee2debe6069fdb053dd11fec7e7057aa394aafa22ec01406d5f9d4e803",
     ),
 ];
 
