@@ -130,6 +130,9 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
         UnitsAboveExport => super::solar::link_for_sale(number(9, 3) as u32),
         RatingAboveConnection => super::solar::rate(number(200_000_000, 200_000) as u32).1,
         OfferAboveSurplus => super::solar::offer(pick("2026-11-03 01:00", "2026-11-03 12:00")),
+        UnconfirmedOrder => {
+            super::solar::offer_after_failure(pick("2026-11-03 12:00", "2026-11-03 12:15"))
+        }
         OwnFeedInOverridden => super::solar::set_export_price(pick("0.30", "0.20")),
         ImplausibleFactor => {
             let mut factor = wattle_defaults::park::carbon_factor();

@@ -1,6 +1,7 @@
 //! A park with an investor's hand-read roof: its rating, its own feed-in price and its exports.
 
 use wattle_checks::order::CheckTime;
+use wattle_client::api::OpenOrder;
 use wattle_formats::bill::LineKind;
 use wattle_formats::books::{CheckCode, CheckOutcome, ImpossibleOutput, Observed, Reconciliation};
 use wattle_formats::certificate::ExternalLink;
@@ -110,6 +111,24 @@ pub(crate) fn rate(watts: u32) -> (Office, Reviewed) {
 
 /// The review of the roof's offer for an interval. Its hand-read meter shows no intervals.
 pub(crate) fn offer(time: &str) -> Reviewed {
+    offer_beside(time, &[])
+}
+
+/// An offer for noon, after one for this time has ended in an error.
+pub(crate) fn offer_after_failure(time: &str) -> Reviewed {
+    let failed = OpenOrder {
+        order: "1-0".to_owned(),
+        point: PLANT,
+        interval: at(time),
+        side: Side::Sell,
+        quantity: WattHours(5_000),
+        limit: price("0.6"),
+        reserved: None,
+    };
+    offer_beside("2026-11-03 12:00", &[failed])
+}
+
+fn offer_beside(time: &str, unconfirmed: &[OpenOrder]) -> Reviewed {
     let office = park(EDITIONS.newest(), "100kW", "");
     let now = CheckTime {
         first: at("2026-10-01"),
@@ -127,6 +146,7 @@ pub(crate) fn offer(time: &str) -> Reviewed {
 
     let mut trader = Trader::new(&now, Some(ROOF));
     trader.output = Some((&[], &[]));
+    trader.unconfirmed = unconfirmed;
     let desk = office.desk();
     desk.review(order::submit(
         &[item],
