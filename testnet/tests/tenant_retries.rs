@@ -146,9 +146,66 @@ fn retry_survives_a_queued_cancellation_and_a_full_connection() {
     fail(&park, &node, Loss::Request, "cancel --at 2027-03-01T11:15");
     fail(&park, &node, Loss::Request, large);
 
-    park.done("mill", large);
+    let (_, said) = park.done("mill", &format!("{large} --dry-run"));
+    assert!(said.contains("would not be added"), "{said}");
+    let (table, _) = park.done("mill", large);
+    assert!(
+        table.contains("no longer open") && table.contains("placed: 1."),
+        "{table}"
+    );
     take_book(&park, &[("11:00", 200, 30)]);
     assert_no_evidence(&park);
+}
+
+#[test]
+fn retry_with_a_renewed_key_places_the_order_once() {
+    let (park, node, _advance) = started();
+    for loss in [Loss::Request, Loss::Answer] {
+        fail(&park, &node, loss, FIRST);
+        fs::remove_file(park.path("mill/key.pem")).unwrap();
+        let key = park.done("mill", "key new --no-passphrase").0;
+        park.done("desk", &format!("registrar key add {key} --tenant mill"));
+
+        let retried = ask(&park, FIRST);
+        ask(&park, "outbox resend");
+        assert_eq!(
+            retried["orders"][0],
+            ask(&park, "orders")["orders"][0]["order"]
+        );
+        take_book(&park, &[("11:00", 10, 30)]);
+    }
+    assert_no_evidence(&park);
+}
+
+#[test]
+fn change_keeps_what_a_failed_change_has_set() {
+    let (park, node, _advance) = started();
+    let placed = ask(&park, FIRST);
+    let change = format!("order change {}", placed["orders"][0].as_str().unwrap());
+
+    fail(
+        &park,
+        &node,
+        Loss::Request,
+        &format!("{change} --limit 0.25"),
+    );
+    ask(&park, &format!("{change} --quantity 5kWh"));
+    take_book(&park, &[("11:00", 5, 25)]);
+}
+
+#[test]
+fn order_with_a_warning_is_placed_although_nobody_reads_it() {
+    let (park, _, _advance) = started();
+    let (reader, writer) = io::pipe().unwrap();
+    drop(reader);
+
+    let mut shell = park.beside("sh");
+    shell.args([
+        "-c",
+        "wattle --data-dir mill buy 10kWh --price 1.1 --at 2027-03-01T11:00",
+    ]);
+    assert!(shell.stderr(writer).output().unwrap().status.success());
+    take_book(&park, &[("11:00", 10, 110)]);
 }
 
 #[test]

@@ -79,8 +79,8 @@ fn place(
     let key = order_key(args.dry_run, park)?;
     if let Some(key) = key.as_ref().filter(|_| !args.dry_run) {
         let action = block_placement(point, &legs, args.limit);
-        if let Some(recorded) = failed_orders::repeated(|earlier| *earlier == action, key, park)? {
-            return report(&recorded, true, &legs, park, output);
+        if let Some(repeat) = failed_orders::repeated(|earlier| *earlier == action, key, park)? {
+            return report(&repeat.recorded, true, &legs, park, output);
         }
     }
 

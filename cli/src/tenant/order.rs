@@ -152,6 +152,9 @@ struct PlacementOutcome<'a> {
     trades: Option<Vec<Trade>>,
     /// Whether an earlier attempt had placed these orders.
     repeated: bool,
+    /// Those of that attempt that were since cancelled, changed or closed without a fill.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    closed: Vec<String>,
 }
 
 fn place(
@@ -173,10 +176,14 @@ fn place(
     ) = (args.minimum, args.fill_or_kill, args.immediate);
 
     // The review would count a failed attempt's collateral and capacity against its repetition.
-    if let Some(key) = key.as_ref().filter(|_| !args.dry_run) {
+    if let Some(key) = &key {
         let is_same = |old: &Action| is_repeat(old, items, execution, has_pool_limits);
-        if let Some(recorded) = failed_orders::repeated(is_same, key, park)? {
-            return report(&recorded, true, key, park, output);
+        if args.dry_run {
+            if failed_orders::would_repeat(is_same, key, park)? {
+                return worst_case::print(items, park, output);
+            }
+        } else if let Some(repeat) = failed_orders::repeated(is_same, key, park)? {
+            return report(&repeat.recorded, Some(&repeat.closed), key, park, output);
         }
     }
 
@@ -221,7 +228,7 @@ fn place(
     let Some((recorded, key)) = gate.sign(plan, output)?.zip(key) else {
         return worst_case::print(items, park, output);
     };
-    report(&recorded, false, &key, park, output)
+    report(&recorded, None, &key, park, output)
 }
 
 /// Whether an earlier action has these orders. The pool's expected price may have moved since.
@@ -240,10 +247,10 @@ fn is_repeat(
     *earlier == planner::placement(&items, execution)
 }
 
-/// Prints each order's outcome.
+/// Prints each order's outcome. Only a repeat has `closed`, which lists the orders that have ended.
 fn report(
     recorded: &RecordedEvent,
-    repeated: bool,
+    closed: Option<&[String]>,
     key: &SigningKey,
     park: &Park<'_>,
     output: &mut Output<'_>,
@@ -254,7 +261,7 @@ fn report(
     let sequence = recorded.event.body().sequence;
     let own = key.public();
     let ids = (0..items.len()).map(|item| OrderId {
-        key: own,
+        key: recorded.event.body().author,
         sequence,
         item: u16::try_from(item).expect("at most 768 orders are typed at once"),
     });
@@ -265,6 +272,10 @@ fn report(
         .enumerate()
         .map(|(place, id)| is_accepted(place).then(|| id.to_string()))
         .collect();
+    let repeated = closed.is_some();
+    let mut closed = closed.unwrap_or_default().to_vec();
+    closed.retain(|id| orders.iter().flatten().any(|accepted| accepted == id));
+
     let mut table = Table::new(&[
         &tr!("interval"),
         &tr!("side"),
@@ -280,6 +291,7 @@ fn report(
             shown::kwh(item.quantity.0.into()),
             shown::price(item.limit),
             match told(place) {
+                _ if order.as_ref().is_some_and(|id| closed.contains(id)) => tr!("no longer open"),
                 Some(told) if told.is_accepted() => tr!("accepted"),
                 Some(told) => told.name.clone(),
                 None => String::new(),
@@ -300,11 +312,12 @@ fn report(
         orders,
         trades,
         repeated,
+        closed,
     };
     output.print(&placement, |writer| {
         table.write(writer, "")?;
         let Some(trades) = &placement.trades else {
-            let count = placement.orders.iter().flatten().count();
+            let count = placement.orders.iter().flatten().count() - placement.closed.len();
             let accepted = items.iter().zip(&placement.orders);
             let intervals = accepted.filter_map(|(item, id)| id.as_ref().map(|_| item.interval));
             return match intervals.max() {

@@ -51,7 +51,7 @@ rejections! {
     8 QuotaExceeded "quota_exceeded" "This key has reached its hourly submission limit; wait until the next hour, and combine items into fewer submissions.";
     9 OutcomeForgotten "outcome_forgotten" "The result of this submission is too old to be returned; look it up in the ledger.";
     10 NodesTooOld "nodes_too_old" "Some nodes do not support this operation yet; ask the operator to upgrade wattled on every node, then try again.";
-    11 KeyExpired "key_expired" "This browser's key has expired; ask for a new invitation.";
+    11 KeyExpired "key_expired" "This key has expired; ask for a new invitation.";
 
     100 NotAllowed "not_allowed" "This key is not authorized for the operation; use a key with the required role.";
     101 ListEmpty "list_empty" "The list is empty; submit at least one item.";

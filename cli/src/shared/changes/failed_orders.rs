@@ -5,38 +5,78 @@ use tr::tr;
 use wattle_client::api::{EventState, OpenOrder};
 use wattle_client::outbox::placed_orders;
 use wattle_client::{ClientError, Outcome};
-use wattle_formats::event::{Action, OrderId, SignedEvent};
+use wattle_formats::event::{Action, OrderChange, OrderId, SignedEvent};
 use wattle_formats::keys::{PublicKey, SigningKey};
 
 use crate::shared::changes::review::warn;
 use crate::shared::client::park::{Park, RecordedEvent};
 use crate::shared::terminal::failure::Failure;
 
-/// The outcome of a failed placement that this command repeats, if any of it still stands.
+/// A failed placement that a command repeats.
+pub(crate) struct Repeat {
+    pub(crate) recorded: RecordedEvent,
+    /// Its orders that were since cancelled, changed or closed without a fill.
+    pub(crate) closed: Vec<String>,
+}
+
+/// The failed placement that this command repeats, if any of it still stands. It may be that of a
+/// key that an invitation has replaced, because an equal action names the same tenant's point.
 pub(crate) fn repeated(
     is_same: impl Fn(&Action) -> bool,
     key: &SigningKey,
     park: &Park<'_>,
-) -> Result<Option<RecordedEvent>, Failure> {
+) -> Result<Option<Repeat>, Failure> {
     let matches = |event: &SignedEvent| is_same(&event.body().action);
-    if queue(&key.public(), park)?.iter().any(matches) {
-        park.send_waiting(key)?;
+    let outbox = park.outbox()?;
+    for event in outbox.waiting()?.into_iter().filter(matches) {
+        send_queue_of(&event.body().author, key, park)?;
     }
 
-    let outbox = park.outbox()?;
-    for event in delivered(&key.public(), park)?.into_iter().filter(matches) {
-        let recorded = standing(&event, key, park)?;
+    for event in delivered(park)?.into_iter().filter(matches) {
+        let repeat = standing(&event, key, park)?;
         outbox.forget_unreported(&event)?;
-        if recorded.is_some() {
+        if repeat.is_some() {
             let text = tr!(
                 "An earlier attempt has placed this order, so it is not placed again. For a \
                  second one, repeat the command."
             );
             inform!("{text}");
-            return Ok(recorded);
+            return Ok(repeat);
         }
     }
     Ok(None)
+}
+
+/// Whether a dry run repeats a failed placement that still counts, which it then says.
+pub(crate) fn would_repeat(
+    is_same: impl Fn(&Action) -> bool,
+    key: &SigningKey,
+    park: &Park<'_>,
+) -> Result<bool, Failure> {
+    let mut events = failed(park)?;
+    events.retain(|event| is_same(&event.body().action));
+    let is_repeat = !counting_among(&events, key, park).is_empty();
+    if is_repeat {
+        let text = tr!("An earlier attempt has placed this order, so it would not be added.");
+        inform!("{text}");
+    }
+    Ok(is_repeat)
+}
+
+/// Sends an author's queue. Without its key, an event that the ledger refuses is only dropped.
+fn send_queue_of(author: &PublicKey, key: &SigningKey, park: &Park<'_>) -> Result<(), Failure> {
+    if *author == key.public() {
+        return park.send_waiting(key);
+    }
+
+    for event in queue(author, park)? {
+        if let Err(failure) = park.send(&event)
+            && queue(author, park)?.contains(&event)
+        {
+            return Err(failure);
+        }
+    }
+    Ok(())
 }
 
 /// The queued orders that the ledger lacks, and that can still trade.
@@ -66,19 +106,37 @@ pub(crate) fn open_orders(park: &Park<'_>, key: &SigningKey) -> Result<Vec<OpenO
 
 /// All failed orders that count: the unconfirmed ones, and those that are open as they were typed.
 pub(crate) fn counting(key: &SigningKey, park: &Park<'_>) -> Result<Vec<OpenOrder>, Failure> {
-    let own = key.public();
-    let events = [queue(&own, park)?, delivered(&own, park)?].concat();
+    Ok(counting_among(&failed(park)?, key, park))
+}
+
+fn counting_among(events: &[SignedEvent], key: &SigningKey, park: &Park<'_>) -> Vec<OpenOrder> {
     let typed = Vec::from_iter(events.iter().flat_map(orders));
     if typed.is_empty() {
-        return Ok(typed);
+        return typed;
     }
 
     // Without the ledger's list, any of them may be open.
     let Ok(mut open) = open_orders(park, key) else {
-        return Ok(typed);
+        return typed;
     };
     open.retain(|open| typed.iter().any(|order| is_unchanged(order, open)));
-    Ok(open)
+    open
+}
+
+/// The last change of an order that is still queued, and that a new one would therefore follow.
+pub(crate) fn queued_change(
+    order: OrderId,
+    key: &PublicKey,
+    park: &Park<'_>,
+) -> Result<Option<OrderChange>, Failure> {
+    let mut last = None;
+    for event in queue(key, park)? {
+        if let Action::ChangeOrders(changes) = &event.body().action {
+            let own = changes.iter().rfind(|change| change.order == order);
+            last = own.copied().or(last);
+        }
+    }
+    Ok(last)
 }
 
 /// Sends the queue before a cancellation or change of an order in it, which can only follow it.
@@ -131,8 +189,12 @@ fn queue(key: &PublicKey, park: &Park<'_>) -> Result<Vec<SignedEvent>, Failure> 
     Ok(park.outbox()?.queued(key)?)
 }
 
-fn delivered(key: &PublicKey, park: &Park<'_>) -> Result<Vec<SignedEvent>, Failure> {
-    Ok(park.outbox()?.unreported(key, park.status.park_time_ms)?)
+fn delivered(park: &Park<'_>) -> Result<Vec<SignedEvent>, Failure> {
+    Ok(park.outbox()?.unreported(park.status.park_time_ms)?)
+}
+
+fn failed(park: &Park<'_>) -> Result<Vec<SignedEvent>, Failure> {
+    Ok([park.outbox()?.waiting()?, delivered(park)?].concat())
 }
 
 /// A delivered placement's outcome, unless a restore has discarded it, or all of its orders were
@@ -141,7 +203,7 @@ fn standing(
     event: &SignedEvent,
     key: &SigningKey,
     park: &Park<'_>,
-) -> Result<Option<RecordedEvent>, Failure> {
+) -> Result<Option<Repeat>, Failure> {
     // A node that does not know the event may only be behind, which sending it again settles.
     let answer = match park.client.event(&event.hash()) {
         Ok(EventState::Committed(outcome)) => Ok(Outcome::Committed(outcome)),
@@ -161,6 +223,7 @@ fn standing(
     let client = park.private_client(key.clone());
     let typed = orders(event);
     let intervals = || typed.iter().map(|order| order.interval);
+    let mut closed = Vec::new();
     let (stands, extent) = match intervals().min().zip(intervals().max()) {
         Some((from, to)) => {
             let open = client.orders(participant)?;
@@ -169,7 +232,9 @@ fn standing(
                 open.orders.iter().any(|open| is_unchanged(order, open))
                     || fills.iter().any(|fill| fill.order == order.order)
             };
-            (typed.iter().any(stands), open.log)
+            let others = typed.iter().filter(|order| !stands(order));
+            closed.extend(others.map(|order| order.order.clone()));
+            (closed.len() < typed.len(), open.log)
         }
         None => {
             let now = park.status.next_gate;
@@ -181,6 +246,8 @@ fn standing(
     };
 
     let is_node_behind = extent.committed <= outcome.leaf;
+    closed.retain(|_| !is_node_behind);
     let event = event.clone();
-    Ok((stands || is_node_behind).then_some(RecordedEvent { event, outcome }))
+    let recorded = RecordedEvent { event, outcome };
+    Ok((stands || is_node_behind).then_some(Repeat { recorded, closed }))
 }

@@ -2,7 +2,7 @@
 
 use std::error::Error;
 use std::fmt::{self, Display, Formatter};
-use std::io;
+use std::io::{self, Write as _};
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -137,7 +137,7 @@ impl Failure {
 
     /// Prints the whole chain, once, and chooses the exit code.
     pub(crate) fn report(&self) -> ExitCode {
-        eprint!("{}", for_stderr(self.to_string()));
+        let _ = write!(io::stderr(), "{}", for_stderr(self.to_string()));
         match self {
             Failure::BrokenPipe => ExitCode::SUCCESS,
             Failure::Explained(exit) => ExitCode::from(*exit as u8),

@@ -1,6 +1,7 @@
 //! The messages on standard error, which a command that runs others can suppress.
 
 use std::cell::Cell;
+use std::io::{self, Write as _};
 
 use crate::shared::terminal::failure::for_stderr;
 
@@ -9,7 +10,8 @@ thread_local!(static IS_SUPPRESSED: Cell<bool> = const { Cell::new(false) });
 /// Prints a line, unless messages are suppressed. Use `inform!` for this.
 pub(crate) fn print(text: String) {
     if !IS_SUPPRESSED.get() {
-        eprintln!("{}", for_stderr(text));
+        // A reader that has gone, such as `head`, must not stop the command halfway.
+        let _ = writeln!(io::stderr(), "{}", for_stderr(text));
     }
 }
 

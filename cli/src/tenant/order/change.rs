@@ -15,7 +15,8 @@ use crate::shared::client::park::{Park, TENANT_KEY};
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 
-/// Changes an open order's quantity or limit price, keeping whichever is not given.
+/// Changes an open order's quantity or limit price, keeping whichever is not given. A change that
+/// failed and is still queued counts as made.
 pub(super) fn change(
     args: &ChangeArgs,
     park: &Park<'_>,
@@ -29,7 +30,10 @@ pub(super) fn change(
     failed_orders::deliver_first(|unconfirmed| unconfirmed.order == name, &key, park)?;
     let orders = open_orders(park, &key)?;
     let open = orders.iter().find(|open| open.order == name);
-    let (quantity, limit) = match (args.quantity, args.limit, open) {
+    let queued = failed_orders::queued_change(order, &key.public(), park)?;
+    let quantity = args.quantity.or(queued.map(|change| change.quantity));
+    let limit = args.limit.or(queued.map(|change| change.limit));
+    let (quantity, limit) = match (quantity, limit, open) {
         (Some(quantity), Some(limit), _) => (quantity, limit),
         (_, _, None) => return Err(not_open(&args.order.to_string())),
         (quantity, limit, Some(open)) => (

@@ -4,30 +4,25 @@
 //! `unreported/` lets that command report the original outcome instead of ordering twice.
 
 use wattle_formats::event::{Action, OrderItem, SignedEvent};
-use wattle_formats::keys::PublicKey;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 
 use super::{Outbox, OutboxError};
 use crate::durable;
 
 impl Outbox {
-    /// A key's delivered placements whose outcome their own command has not reported, in sequence.
+    /// The delivered placements whose outcome their own command has not reported, in sequence.
     /// Those whose last interval has ended at `now` are dropped.
     ///
     /// # Errors
     /// If the outbox cannot be read.
-    pub fn unreported(
-        &self,
-        key: &PublicKey,
-        now: Timestamp,
-    ) -> Result<Vec<SignedEvent>, OutboxError> {
+    pub fn unreported(&self, now: Timestamp) -> Result<Vec<SignedEvent>, OutboxError> {
         let copies = self.copies();
         if !copies.folder.exists() {
             return Ok(Vec::new());
         }
 
         let mut current = Vec::new();
-        for event in copies.waiting_of(key)? {
+        for event in copies.waiting()? {
             let last = last_interval(&event.body().action);
             if last.is_some_and(|last| now < last.next().start()) {
                 current.push(event);
@@ -54,7 +49,7 @@ impl Outbox {
         }
 
         // An agent never asks for its copies, which would pile up.
-        self.unreported(&body.author, body.issued_at)?;
+        self.unreported(body.issued_at)?;
         let copies = self.copies();
         durable::create_folder(&copies.folder)
             .and_then(|()| durable::replace(&copies.path(event), event.bytes()))
