@@ -43,7 +43,7 @@ struct PeriodTotals {
     #[serde(flatten)]
     traded: TradedEnergy,
     /// The Wh that the grid supplied in a seller's place.
-    undelivered: i128,
+    replaced_by_grid: i128,
     is_provisional: bool,
 }
 
@@ -99,7 +99,8 @@ pub(crate) fn run(
         to: period.1,
         totals: PeriodTotals {
             traded,
-            undelivered: traded.from_grid - TradedEnergy::of_charges(&totals.charges).from_grid,
+            replaced_by_grid: traded.from_grid
+                - TradedEnergy::of_charges(&totals.charges).from_grid,
             is_provisional,
         },
         deliveries: deliveries::by_day(&settled, &fills.trades, park.offset()),
@@ -137,11 +138,13 @@ impl PeriodTotals {
             return Ok(());
         }
 
+        // A seller that delivered nothing has only paid.
         let mut figures = traded.figures();
-        if self.undelivered > 0 {
+        figures.retain(|_| (traded.bought, traded.sold) != (0, 0));
+        if self.replaced_by_grid > 0 {
             figures.push((
                 tr!("Supplied by the grid in a seller's place"),
-                tr!("{} kWh", shown::short_kwh(self.undelivered)),
+                tr!("{} kWh", shown::short_kwh(self.replaced_by_grid)),
             ));
         }
         let label = if traded.income < 0 {

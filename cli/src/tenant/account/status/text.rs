@@ -59,6 +59,13 @@ pub(super) fn write(
     }
     if let Some(balance) = &overview.balance {
         balance.write(writer)?;
+        let has_estimates = overview
+            .month
+            .as_ref()
+            .is_some_and(|month| month.has_estimates);
+        if has_estimates && !overview.has_market {
+            paragraph(writer, &tr!("The balance includes estimated readings."))?;
+        }
         if is_verbose || overview.open_orders > 0 {
             paragraph(writer, &balance.account.order_funds())?;
         }

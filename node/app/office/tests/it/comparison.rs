@@ -1,10 +1,13 @@
-//! The first two bills of tenants who move in on 21 October.
+//! How a bill compares itself with the one before it.
 
+use wattle_office::plan::correction::{Correction, Input};
+use wattle_office::values::ratio;
 use wattle_reports::invoice::Bill;
 
-use super::office::{Office, at, uniform};
+use super::office::{MILL, MILL_METER, Office, at, uniform};
 
-/// The tariff is entered on the 10th. A shop uses 100 kWh a day, and a roof sells as much.
+/// The first two bills after moving in on 21 October. The tariff is entered on the 10th.
+/// A shop uses 100 kWh a day, and a roof sells as much.
 fn bills(name: &str) -> [Bill; 2] {
     let mut office = Office::empty(at("2026-10-01"), 10);
     office.advance("2026-10-10");
@@ -51,4 +54,22 @@ fn seller_whose_credit_grew_reads_that_it_earned_more() {
         headline.starts_with("You earned") && headline.contains("more"),
         "{headline}"
     );
+}
+
+#[test]
+fn comparison_starts_from_the_corrected_bill() {
+    let mut office = Office::new();
+    let input = Input::Ratio {
+        meter: MILL_METER,
+        ratio: ratio("8").unwrap(),
+    };
+    office.correct(&Correction::new(at("2026-10-01"), None, input));
+    office.enter_utility_bill("2026-11", "imported=33000&amount=25000");
+    office.close("2026-11");
+
+    // The mill now uses 800 kWh a day, at 0.80 CNY.
+    let bill = office.desk().bill(MILL, "2026-11");
+    let change = bill.change().unwrap();
+    assert_eq!(change.headline(), "640.00 CNY less than in 2026-10");
+    assert_eq!((change.energy, change.from_prices), (-800_000, 0));
 }

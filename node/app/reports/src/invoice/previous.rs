@@ -3,15 +3,15 @@
 use serde::Serialize;
 use tr::tr;
 use wattle_client::api::Invoice;
-use wattle_formats::bill::{LineKind, Section};
+use wattle_formats::bill::{LineKind, NoteLine, Section};
 use wattle_formats::books::{average_price, narrow};
 use wattle_market::interval::LocalMonth;
-use wattle_market::units::Price;
+use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::shown;
 use wattle_words::table::Table;
 
 use super::meters::days;
-use crate::account::{Customer, fen};
+use crate::account::{Customer, EntryKind, fen};
 
 /// A bill against that of the month before. Amounts are nano-yuan in whole fen.
 #[derive(Debug, Clone, Copy, Serialize)]
@@ -19,7 +19,7 @@ use crate::account::{Customer, fen};
 pub struct BillChange {
     /// The month before.
     pub previous_month: LocalMonth,
-    /// Its total.
+    /// Its total, with the notes that corrected it before this bill was issued.
     pub previous_total: i128,
     /// This bill's total less that one. It is the sum of the four parts below.
     pub total: i128,
@@ -38,6 +38,8 @@ pub struct BillChange {
     /// The 15-minute intervals that the previous and the current bill cover; null if both cover
     /// their whole month.
     pub intervals: Option<[u32; 2]>,
+    /// Whether there are such notes.
+    pub is_previous_corrected: bool,
 }
 
 /// The sums of one bill.
@@ -56,8 +58,13 @@ impl BillChange {
     pub fn of(invoice: &Invoice, customer: &Customer) -> Option<BillChange> {
         let previous_month = LocalMonth(invoice.month.0.checked_sub(1)?);
         let mut issued = customer.invoices.invoices.iter();
-        let before = Sums::of(issued.find(|earlier| earlier.month == previous_month)?)?;
+        let mut before = Sums::of(issued.find(|earlier| earlier.month == previous_month)?)?;
         let now = Sums::of(invoice)?;
+
+        let corrections = corrections(previous_month, invoice, customer);
+        for line in &corrections {
+            before.add(line.kind, line.energy, line.amount);
+        }
 
         let prices = [before.price(), now.price()];
         let energy = now.energy - before.energy;
@@ -66,6 +73,7 @@ impl BillChange {
         let partial = lengths.filter(|(before, now)| before.1 || now.1);
         Some(BillChange {
             intervals: partial.map(|(before, now)| [before.0, now.0]),
+            is_previous_corrected: !corrections.is_empty(),
             previous_month,
             previous_total: before.total(),
             total: now.total() - before.total(),
@@ -140,7 +148,12 @@ impl BillChange {
     /// The way from the previous total to this one.
     pub(super) fn table(&self) -> Table {
         let mut table = Table::of([self.headline(), tr!(">CNY")]);
-        table.row([tr!("Previous bill"), shown::yuan(self.previous_total)]);
+        let label = if self.is_previous_corrected {
+            tr!("Previous bill, as corrected")
+        } else {
+            tr!("Previous bill")
+        };
+        table.row([label, shown::yuan(self.previous_total)]);
         self.parts(true)
             .into_iter()
             .for_each(|(label, amount)| table.row([label, amount]));
@@ -158,18 +171,22 @@ impl Sums {
         };
 
         for line in &details.bill.lines {
-            let amount = i128::from(line.amount.0);
-            match line.kind {
-                LineKind::Wheeling | LineKind::Losses => sums.energy_charges += amount,
-                kind if kind <= LineKind::TrueUp => {
-                    sums.energy += i128::from(line.energy.0);
-                    sums.energy_charges += amount;
-                }
-                kind if kind.section() == Section::Sales => sums.sales += amount,
-                _ => sums.other_charges += amount,
-            }
+            sums.add(line.kind, line.energy, line.amount);
         }
         Some(sums)
+    }
+
+    fn add(&mut self, kind: LineKind, energy: WattHours, amount: Money) {
+        let amount = i128::from(amount.0);
+        match kind {
+            LineKind::Wheeling | LineKind::Losses => self.energy_charges += amount,
+            kind if kind <= LineKind::TrueUp => {
+                self.energy += i128::from(energy.0);
+                self.energy_charges += amount;
+            }
+            kind if kind.section() == Section::Sales => self.sales += amount,
+            _ => self.other_charges += amount,
+        }
     }
 
     fn total(&self) -> i128 {
@@ -179,6 +196,20 @@ impl Sums {
     fn price(&self) -> Option<Price> {
         average_price(self.energy_charges, self.energy).map(|price| Price(narrow(price)))
     }
+}
+
+/// The lines of the notes that corrected a month before a later bill was issued.
+fn corrections<'a>(month: LocalMonth, bill: &Invoice, customer: &'a Customer) -> Vec<&'a NoteLine> {
+    let issued = &customer.invoices.invoices;
+    let is_draft = issued.iter().all(|closed| closed.month != bill.month);
+    let entries = customer.entries.iter();
+    let earlier = entries.filter(|entry| is_draft || entry.leaf < bill.leaf);
+    let lines = earlier.flat_map(|entry| match &entry.kind {
+        EntryKind::Note(issued) if issued.note.month == month => &issued.note.lines[..],
+        _ => &[],
+    });
+    let is_about_debt = |kind| matches!(kind, LineKind::LateFee | LineKind::WriteOff);
+    lines.filter(|line| !is_about_debt(line.kind)).collect()
 }
 
 fn signed(amount: i128) -> String {
