@@ -19,7 +19,7 @@ use wattle_ordered::Map;
 use wattle_words::shown;
 
 use super::derive::{self, Derived};
-use super::history::interval_energies;
+use super::history::spread_energies;
 use crate::review::Impact;
 use crate::{Park, Records, directory};
 
@@ -29,8 +29,7 @@ const NAME: &str = "measured";
 const DAY: u64 = DeliveryInterval::PER_DAY;
 /// The most days that are averaged, which are those nearest to the gap.
 const DAYS_MAX: u64 = 28;
-/// A day counts as measured with this many intervals, because a gateway misses a boundary now and
-/// then.
+/// A day counts as measured with this many intervals, because a gateway is off now and then.
 const INTERVALS_MIN: usize = 72;
 /// The fewest working days and rest days that give a shape.
 const DAYS_MIN: [usize; 2] = [3, 1];
@@ -187,7 +186,9 @@ fn neighboring_days(
     let month = IntervalRange::new(draft.status.first, draft.status.last);
     let first = month.first.minus(DAYS_MAX * DAY);
     let last = month.last.plus(DAYS_MAX * DAY).min(park.now);
-    let energies = interval_energies(&records.registers(meter.meter, (first.minus(1), last))?);
+    // A profile has a weight for each hour, so hourly registers are enough.
+    let registers = records.registers(meter.meter, (first.minus(1), last))?;
+    let energies = spread_energies(&registers, DeliveryInterval::PER_HOUR);
 
     let before = energies.range(..gap.range.first).next_back();
     let after = energies.range(gap.range.last..).next();

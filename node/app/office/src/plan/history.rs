@@ -49,6 +49,14 @@ pub(crate) fn total(read: &BillingRead) -> Reading {
 /// The watt-hours of each measured interval: the rise between adjacent registers, or else the
 /// reported interval energy.
 pub fn interval_energies(reported: &MeterRegisters) -> Map<DeliveryInterval, i64> {
+    spread_energies(reported, 1)
+}
+
+/// The same, where a rise over up to `span_max` intervals is divided evenly between them.
+pub(super) fn spread_energies(
+    reported: &MeterRegisters,
+    span_max: u64,
+) -> Map<DeliveryInterval, i64> {
     let stated = reported.billing.iter().flat_map(|it| &it.energies);
     let mut energies: Map<_, _> = stated.map(|it| (it.interval, it.energy.0)).collect();
     for (before, after) in reported
@@ -56,20 +64,24 @@ pub fn interval_energies(reported: &MeterRegisters) -> Map<DeliveryInterval, i64
         .iter()
         .zip(reported.registers.iter().skip(1))
     {
-        let at = after.interval;
-        let segment = reported.segments.iter().rfind(|it| it.from <= at);
+        let (first, last) = (before.interval.next(), after.interval);
+        let span = last.0.saturating_sub(before.interval.0);
+        let segment = reported.segments.iter().rfind(|it| it.from <= last);
+        if !(1..=span_max).contains(&span) || segment.is_some_and(|own| own.from > first) {
+            continue;
+        }
+
         let ratio = segment.map_or(Ratio::ONE, |counted| Ratio {
             numerator: counted.numerator,
             denominator: counted.denominator,
         });
         // A reset or a new meter starts with a register of its own.
-        let restarted = segment.filter(|it| it.from == at);
+        let restarted = segment.filter(|it| it.from == first);
         let opening = restarted.map_or(before.register, |it| it.start);
         let rise = i64::try_from(ratio.primary(after.register) - ratio.primary(opening));
-        if let Ok(rise @ 0..) = rise
-            && before.interval.next() == at
-        {
-            energies.insert(at, rise);
+        if let Ok(rise @ 0..) = rise {
+            let share = rise / span as i64;
+            energies.extend((0..span).map(|later| (first.plus(later), share)));
         }
     }
     energies

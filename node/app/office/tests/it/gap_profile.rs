@@ -35,6 +35,10 @@ fn true_amount(first: &str, end: &str) -> f64 {
 
 /// The park on a day, whose meter has reported outside a gap. It misses a boundary on most days.
 fn park(profile: &str, gap: [&str; 2], today: &str) -> Office {
+    park_missing(|quarter| quarter % 101 == 50, profile, gap, today)
+}
+
+fn park_missing(misses: fn(u64) -> bool, profile: &str, gap: [&str; 2], today: &str) -> Office {
     let mut office = Office::empty(at(START), 10);
     let day = r#""0:00"="0.30","8:00"="0.70","16:00"="1.20","22:00"="0.70""#;
     let prices = wattle_defaults::days::parse(&format!("[[days]]\nprices={{{day}}}")).unwrap();
@@ -49,7 +53,7 @@ fn park(profile: &str, gap: [&str; 2], today: &str) -> Office {
     office.at_counter(|park, _| {
         for interval in (at(START).0..at(today).0).map(DeliveryInterval) {
             register += used_wh(interval);
-            let is_missed = (interval.0 - at(START).0) % 101 == 50;
+            let is_missed = misses(interval.0 - at(START).0);
             if !is_missed && !(at(gap[0]).next()..at(gap[1])).contains(&interval.next()) {
                 let kwh = register as f64 / 1e3;
                 file += &format!("F1,{},{kwh:.3}\n", park.time(interval.next()));
@@ -94,6 +98,16 @@ fn days_before_the_gateway_are_priced_within_half_a_percent_as_the_draft_says() 
         said.contains("measured days") && !said.contains("changed"),
         "{said}"
     );
+}
+
+#[test]
+fn hourly_registers_and_a_bad_link_give_the_shape_too() {
+    for misses in [|quarter| quarter % 4 != 3, |quarter| quarter % 5 == 1] {
+        let mut office = park_missing(misses, "", [START, "2026-11-24T10:00"], "2026-12-02");
+        office.shape_gaps();
+        let error = error(&office, "2026-11", "2026-12-01");
+        assert!(error < 0.005, "{error}");
+    }
 }
 
 #[test]
