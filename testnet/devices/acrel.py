@@ -15,7 +15,7 @@ from typing import Any
 import gateway as bench
 from gateway import FIRST, HEALTH, MQTT, START, get, wait, wattle
 
-LAYOUTS = ["flat", "nested", "points"]
+SERIALS = {"flat": "9001", "nested": "9003", "points": "9005"}
 
 
 def message(layout: str, serial: str, kwh: float, at: int) -> Any:
@@ -29,8 +29,8 @@ def message(layout: str, serial: str, kwh: float, at: int) -> Any:
 
 
 def report(broker: Any, second: int) -> None:
-    for layout in LAYOUTS:
-        for serial, kwh in [("9001", 900 + second / 100), ("9002", 1000 + second / 50)]:
+    for layout, own in SERIALS.items():
+        for serial, kwh in [(own, 900 + second / 100), ("9002", 1000 + second / 50)]:
             payload = json.dumps(message(layout, serial, kwh, START + second))
             body = bytes([0, len(layout)]) + (layout + payload).encode()
             length = [len(body)] if len(body) < 128 else [len(body) % 128 | 128, len(body) // 128]
@@ -62,8 +62,8 @@ def main() -> None:
 
     publisher = threading.Thread(target=repeat_opening, daemon=True)
     publisher.start()
-    address = f"mqtt://127.0.0.1:{MQTT}/{{0}}?serial=9001 --profile acrel-{{0}}"
-    bench.commission([address.format(layout) for layout in LAYOUTS])
+    address = f"mqtt://127.0.0.1:{MQTT}/{{0}}?serial={{1}} --profile acrel-{{0}}"
+    bench.commission([address.format(*meter) for meter in SERIALS.items()])
     is_commissioned.set()
     publisher.join()
     for second in range(-460, 4200, 300):

@@ -261,9 +261,12 @@ fn second_node_joins_and_the_founding_node_is_removed() {
     let third_url = second.register(3, "third", &url);
     second.learns(3, &third_url);
 
-    // It has no checkpoint that node 1 signed, yet its export leads to the same policy.
+    // It has no checkpoint that node 1 signed, yet its export leads to the same policy. Only the
+    // pinned checkpoint may be a later one.
     second.sealed_by(&third_url, &[2]);
     second.done("office", &third_url, "log export --out late");
     let (late, _) = second.done("office", &third_url, &next.replacen("export", "late", 1));
-    assert_eq!(late, fs::read_to_string(second.path("next")).unwrap());
+    let earlier = fs::read_to_string(second.path("next")).unwrap();
+    let [late, earlier] = [&late, &earlier].map(|policy| policy.split_once("# verified ").unwrap());
+    assert_eq!(late.0, earlier.0);
 }
