@@ -504,7 +504,8 @@ impl Alert {
             Topic::Publication => "/".to_owned(),
             Topic::Plain(Event::Bill { month, .. }) => format!("/participants/{id}/bills/{month}"),
             Topic::OffGrid(_)
-            | Topic::Plain(Event::MeterOffline(_) | Event::Correction(Correction::Meter { .. })) => {
+            | Topic::Plain(Event::MeterOffline(_))
+            | Topic::Plain(Event::Correction(Correction::Meter { .. })) => {
                 format!("/participants/{id}/energy")
             }
             _ => format!("/participants/{id}/bills"),
