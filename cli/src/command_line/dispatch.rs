@@ -9,7 +9,7 @@ use super::{Args, Command, catalog};
 use crate::office::metering::{self, reading};
 use crate::office::{billing, browser_keys, invite, months, sign, treasurer};
 use crate::operator::node::args::NodeCommand;
-use crate::operator::node::setup;
+use crate::operator::node::{reminders, setup};
 use crate::operator::recovery;
 use crate::operator::{doctor, gateway, registrar};
 use crate::operator::{node, park};
@@ -60,7 +60,7 @@ pub(crate) fn run(
         Command::Study(args) => study::run(args, settings, output),
         Command::Setup(args) => setup::run(args, settings, &run_nested, output),
         Command::Park(command) => park::run(command, settings, output),
-        Command::Doctor => doctor::run(settings, output),
+        Command::Doctor => doctor::run(reminders::for_doctor, settings, output),
         Command::Backup(args) => backup::run(args, settings, output),
         Command::Recovery(command) => recovery::run(command, settings, output),
         Command::Region(command) => region::run(command, settings, output),

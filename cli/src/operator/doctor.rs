@@ -5,7 +5,6 @@ mod billing;
 mod checks;
 mod clocks;
 mod faults;
-mod membership;
 mod recovery;
 mod roots;
 mod tariffs;
@@ -65,6 +64,9 @@ struct Observations {
     waiting: usize,
 }
 
+/// Finds the membership's next steps, which depend on the files of `wattle setup`.
+type Reminders = fn(&[&Status], Option<&Registry>, &Settings) -> Vec<Problem>;
+
 /// What was observed at one node URL.
 #[derive(Debug)]
 struct ObservedNode {
@@ -116,9 +118,13 @@ impl From<Problem> for Finding {
     }
 }
 
-pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(crate) fn run(
+    reminders: Reminders,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     let settings = &addresses::current(settings)?;
-    let seen = observe(settings)?;
+    let seen = observe(reminders, settings)?;
     let mut checks = checks::all(&seen);
     checks.extend(billing::check(&seen, settings));
     let is_verbose = output.is_verbose();
@@ -208,7 +214,7 @@ fn problems_found(what: &str) -> Failure {
     )
 }
 
-fn observe(settings: &Settings) -> Result<Observations, Failure> {
+fn observe(reminders: Reminders, settings: &Settings) -> Result<Observations, Failure> {
     let mut nodes = Vec::new();
     let mut registry = None;
     let mut addresses = Vec::new();
@@ -253,8 +259,9 @@ fn observe(settings: &Settings) -> Result<Observations, Failure> {
     if registry.as_ref().is_some_and(Registry::hides_names) {
         registry = named_registry(&faults, settings).or(registry);
     }
+    let statuses = Vec::from_iter(nodes.iter().filter_map(|node| node.status.as_ref().ok()));
     Ok(Observations {
-        membership: membership::reminders(&nodes, registry.as_ref(), settings),
+        membership: reminders(&statuses, registry.as_ref(), settings),
         faults,
         addresses,
         exposed_keys: exposed_keys::count_active(settings)?,

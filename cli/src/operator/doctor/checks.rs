@@ -251,7 +251,13 @@ fn versions(seen: &Observations) -> Vec<Problem> {
 /// Nodes whose ledger ends earlier than another's, unless a fault already says why.
 fn lagging_nodes(seen: &Observations) -> Vec<Problem> {
     let latest = statuses(seen).map(|(_, status)| status.log_time_ms.0).max();
-    let late = statuses(seen).filter_map(|(_, status)| {
+    let late = statuses(seen).filter_map(|(node, status)| {
+        if is_removed(status, seen) {
+            let what = tr!("node {0} still runs at {1}, but was removed from the park", status.node, node.url);
+            let mend = tr!("stop it there, with `wattle setup --stop` if setup made it, and use the machine that has replaced it");
+            return Some(problem(what, mend));
+        }
+
         let late_ms = latest?.saturating_sub(status.log_time_ms.0) / status.speed();
         let is_explained = seen.faults.iter().any(|fault| {
             use FaultCode::{CatchingUp, DataLost, LedgerContradicted, NodeUnreachable};
@@ -273,6 +279,18 @@ fn lagging_nodes(seen: &Observations) -> Vec<Problem> {
         (late_ms > BEHIND_MS && !is_explained).then(|| problem(what, mend))
     });
     late.collect()
+}
+
+/// Whether a node counts itself as a member, although a longer ledger of its park does not.
+fn is_removed(status: &Status, seen: &Observations) -> bool {
+    let lists =
+        |own: &Status| own.voters.contains(&status.node) || own.learners.contains(&status.node);
+    let is_ahead =
+        |newest: &&Status| newest.park == status.park && newest.tree_size > status.tree_size;
+    lists(status)
+        && newest(seen)
+            .filter(is_ahead)
+            .is_some_and(|newest| !lists(newest))
 }
 
 fn started(seen: &Observations) -> Vec<Problem> {

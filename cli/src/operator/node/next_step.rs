@@ -22,15 +22,15 @@ use crate::shared::terminal::messages;
 /// How long a machine that has just started may take to connect to the others.
 const CONNECT_MAX: Duration = Duration::from_secs(10);
 
-pub(in crate::operator) struct NextStep {
-    pub(in crate::operator) step: Step,
+pub(super) struct NextStep {
+    pub(super) step: Step,
     /// Its description, with commands for this computer's files.
-    pub(in crate::operator) problem: Problem,
+    pub(super) problem: Problem,
 }
 
 impl NextStep {
     /// The step that follows from a node's answers.
-    pub(in crate::operator) fn of(
+    pub(super) fn of(
         status: &Status,
         registry: &Registry,
         settings: &Settings,

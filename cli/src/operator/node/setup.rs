@@ -131,7 +131,7 @@ fn lock(office: &Path) -> Result<File, Failure> {
 }
 
 /// The node that setup runs in this data directory, unless it starts with the computer.
-pub(in crate::operator) fn desktop_node(settings: &Settings) -> Result<Option<NodeId>, Failure> {
+pub(super) fn desktop_node(settings: &Settings) -> Result<Option<NodeId>, Failure> {
     let office = settings.data_dir()?;
     let desktop =
         Progress::read(office)?.filter(|saved| !saved.is_service && !units::serve(office));
@@ -139,9 +139,7 @@ pub(in crate::operator) fn desktop_node(settings: &Settings) -> Result<Option<No
 }
 
 /// The learners that a restore in this data directory has left behind, with their addresses.
-pub(in crate::operator) fn stranded_nodes(
-    settings: &Settings,
-) -> Result<BTreeMap<NodeId, String>, Failure> {
+pub(super) fn stranded_nodes(settings: &Settings) -> Result<BTreeMap<NodeId, String>, Failure> {
     let saved = Progress::read(settings.data_dir()?)?;
     Ok(saved.map(|saved| saved.stranded).unwrap_or_default())
 }

@@ -34,12 +34,9 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
     let mut answers = Vec::new();
     let mut last_error = None;
     let mut members = Vec::new();
+    let mut members_size = None;
     for url in settings.urls()? {
         let client = settings.client_of(std::slice::from_ref(url))?;
-        if members.is_empty() {
-            // All nodes eventually agree on the membership, so one answer is enough.
-            members = client.registry().as_ref().map(lines).unwrap_or_default();
-        }
         let (status, error) = match client.status() {
             Ok(status) => (Some(status), None),
             Err(error) => {
@@ -48,6 +45,14 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
                 (None, Some(text))
             }
         };
+        // A removed node never learns of later members, so the longest ledger counts.
+        let size = status.as_ref().map(|status| status.tree_size);
+        if size > members_size
+            && let Ok(registry) = client.registry()
+        {
+            members = lines(&registry);
+            members_size = size;
+        }
         // An older node lists no witnesses.
         let witnesses = match status {
             Some(_) => client.witnesses().unwrap_or_default(),

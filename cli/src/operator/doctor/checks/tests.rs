@@ -140,6 +140,23 @@ fn absent_learner_is_a_reminder_and_no_problem() {
 }
 
 #[test]
+fn replaced_machine_that_still_runs_is_told_to_stop() {
+    let mut seen = healthy_park();
+    for node in &mut seen.nodes[..2] {
+        let status = node.status.as_mut().unwrap();
+        status.voters = vec![NodeId(1), NodeId(2), NodeId(4)];
+        status.tree_size += 2;
+    }
+
+    let checks = diagnose(seen);
+    let causes = checks.iter().flat_map(Check::causes);
+    assert_eq!(
+        Vec::from_iter(causes.map(|finding| &finding.problem.what)),
+        ["node 3 still runs at http://10.0.0.3:8080, but was removed from the park"]
+    );
+}
+
+#[test]
 fn partitioned_node_is_reported_instead_of_the_healthy_majority() {
     let mut seen = healthy_park();
     for (place, lost) in [(0, 3), (1, 3), (2, 1), (2, 2)] {

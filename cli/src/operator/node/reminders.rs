@@ -7,21 +7,20 @@ use wattle_checks::node::Problem;
 use wattle_client::api::{Registry, Status};
 use wattle_formats::registration::NodeId;
 
-use super::ObservedNode;
-use crate::operator::node::next_step::NextStep;
-use crate::operator::node::setup;
+use super::next_step::NextStep;
+use super::setup;
 use crate::shared::client::addresses;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::messages;
 
-/// A damaged file of setup must not keep the other checks from running.
-pub(super) fn reminders(
-    nodes: &[ObservedNode],
+/// A damaged file of setup must not keep doctor's other checks from running.
+pub(crate) fn for_doctor(
+    statuses: &[&Status],
     registry: Option<&Registry>,
     settings: &Settings,
 ) -> Vec<Problem> {
-    match find(nodes, registry, settings) {
+    match find(statuses, registry, settings) {
         Ok(reminders) => reminders,
         Err(Failure::Described(told)) => vec![Problem::new(told.chain.join(": "), &told.next)],
         Err(Failure::BrokenPipe | Failure::Explained(_)) => Vec::new(),
@@ -30,12 +29,13 @@ pub(super) fn reminders(
 
 /// The step for an absent voter is left out, because it is the remedy of that node's fault.
 fn find(
-    nodes: &[ObservedNode],
+    statuses: &[&Status],
     registry: Option<&Registry>,
     settings: &Settings,
 ) -> Result<Vec<Problem>, Failure> {
-    let statuses = nodes.iter().filter_map(|node| node.status.as_ref().ok());
-    let best = statuses.max_by_key(|status| (reaches_leader(status), status.tree_size));
+    let best = statuses
+        .iter()
+        .max_by_key(|status| (reaches_leader(status), status.tree_size));
     let Some((status, registry)) = best.zip(registry) else {
         return Ok(Vec::new());
     };
