@@ -182,10 +182,22 @@ def outgrown(desktop: Desktop) -> None:
     assert "two voters" in screen.finish() and desktop.payments() == ["P1"]
 
     desktop.run("setup")
+    lose_second_voter(desktop)
     lose_office(desktop)
     assert desktop.run(RESTORE)["restore"] is None and "node demote 3" in desktop.messages
     assert follow_steps(desktop) == ["node demote", "log next-policy"]
     assert desktop.status(2)["voters"] == [2]
+
+
+def lose_second_voter(desktop: Desktop) -> None:
+    """The office's learner still reaches the former leader, which has no majority any more."""
+    follower = 2 if desktop.status(2)["leader"] == 3 else 3
+    desktop.shell("systemctl stop wattled", follower)
+    until("the office's fault", lambda: "setup --restore" in findings(desktop, "problems"))
+    assert "node remove" not in findings(desktop, "problems")
+
+    desktop.shell("systemctl start wattled", follower)
+    until("a leader", lambda: "nothing can be recorded" not in findings(desktop, "problems"))
 
 
 def follow_steps(desktop: Desktop) -> list[str]:

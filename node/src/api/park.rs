@@ -9,6 +9,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use wattle_checks::membership::has_majority;
 use wattle_client::api::{
     Edition, MeterNotices, Role, Sealed, SilentMeter, SilentMeters, SnapshotStatus, Status,
     UnreachedNode,
@@ -34,7 +35,7 @@ pub(super) fn status_of(api: &Api, view: &View) -> Status {
     let clock = view.ledger().state().clock();
     let membership = view.ledger().members().membership();
     let contradicted = replica.quarantine().map(|open| open.is_contradicted);
-    Status {
+    let mut status = Status {
         park: api.genesis.park(),
         name: api.genesis.body().name.clone(),
         origin: api.genesis.origin(),
@@ -83,7 +84,13 @@ pub(super) fn status_of(api: &Api, view: &View) -> Status {
         }),
         recovery: Some(super::recovery::status(&view.ledger().state().registry)),
         version: env!("CARGO_PKG_VERSION").to_owned(),
+    };
+
+    // A learner holds no election, so it would keep naming a leader that has lost its majority.
+    if !replica.is_current() && replica.catches_up_to().is_none() && !has_majority(&status) {
+        status.leader = None;
     }
+    status
 }
 
 fn unreached(api: &Api) -> Vec<UnreachedNode> {

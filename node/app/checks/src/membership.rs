@@ -104,7 +104,7 @@ pub fn list(nodes: &[NodeId]) -> String {
 }
 
 /// Whether the node reaches enough voters to elect a leader.
-pub(crate) fn has_majority(status: &Status) -> bool {
+pub fn has_majority(status: &Status) -> bool {
     let answering = status.voters.iter().filter(|node| answers(**node, status));
     2 * answering.count() > status.voters.len()
 }
