@@ -23,6 +23,7 @@ use crate::panics::contain;
 /// How long a round waits for the members. The API opens only after the first.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
 const PERIOD: Duration = Duration::from_secs(20);
+const APPLY_PAUSE: Duration = Duration::from_millis(50);
 /// Each restore registers a node, so a longer list is not a ledger's. The rest is ignored.
 const PLANS_MAX: usize = wattle_formats::limits::NODES_MAX;
 
@@ -106,6 +107,10 @@ impl Lookout {
             return None;
         }
 
+        let restores = plans.iter().filter_map(|plan| plan.operation.restore());
+        self.await_own_log(restores.map(|restore| restore.size).max()?)
+            .await;
+
         for plan in plans {
             let id = plan.id();
             if !self.ignored.contains(&id) && self.ask(move |view| replaces(&plan, view)).await? {
@@ -113,6 +118,21 @@ impl Lookout {
             }
         }
         None
+    }
+
+    /// After a power cut, a node applies its newest entries only once it leads again. Until then,
+    /// it could not tell that a restore continues them.
+    async fn await_own_log(&self, size: u64) {
+        let is_behind = move |view: &View| {
+            let replica = view.replica;
+            view.history.size() < size && replica.applied_index() < replica.last_entry().index
+        };
+        let waiting = async {
+            while self.ask(is_behind).await == Some(true) {
+                tokio::time::sleep(APPLY_PAUSE).await;
+            }
+        };
+        let _ = tokio::time::timeout(PERIOD, waiting).await;
     }
 
     async fn ask<T: Send + 'static>(

@@ -291,7 +291,7 @@ class Life:
         log = estate.home / f"m{old}/wattle-park.log"
         log.write_text("")
         estate.shell("systemctl start wattle-park; systemctl start wattle-gateway", old)
-        until("its start or its stop", lambda: re.search("listening|error: ", log.read_text()))
+        until("its start or its stop", lambda: re.search("listening|stopped", log.read_text()))
 
         own = f"--timeout 3 --passphrase-file {estate.home}/pass --url {estate.url(old)}"
         estate.shell(f"! wattle {own} {DEPOSIT}", old)
