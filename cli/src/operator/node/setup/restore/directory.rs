@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use tr::tr;
 use wattle_client::{Outbox, local, system};
+use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hex;
 use wattle_formats::nodes::NodeRecord;
@@ -66,8 +67,9 @@ impl Restore<'_> {
         Ok(())
     }
 
-    /// Whether the folder was restored elsewhere, but the office signed nothing there. This
-    /// computer's outbox then has everything, also what a power cut kept from being sealed.
+    /// Whether the folder was restored elsewhere, but the office signed nothing there except the
+    /// end of that restore. This computer's outbox then has everything, also what a power cut kept
+    /// from being sealed.
     fn was_only_tried(&self, folder: &Folder) -> Result<bool, Failure> {
         let [own, saved] = [self.office, &folder.files].map(|place| place.join(OUTBOX_FOLDER));
         let is_marked = self.local().is_some_and(|local| local.is_moved(folder));
@@ -75,7 +77,8 @@ impl Restore<'_> {
             return Ok(false);
         }
         let elsewhere = Outbox::open(&saved)?.sent_without(&Outbox::open(&own)?)?;
-        Ok(elsewhere.is_empty())
+        let is_own_end = |event: &SignedEvent| matches!(event.body().action, Action::Recovery(_));
+        Ok(elsewhere.iter().all(is_own_end))
     }
 
     /// Somebody may have started a new park here before thinking of the backup.
