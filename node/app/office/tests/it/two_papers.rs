@@ -217,8 +217,9 @@ fn assert_papers_add_up(office: &Office, truth: &Truth, place: &str) {
             assert_eq!(checked, Ok(()), "{context}");
 
             let is_first = customer.invoices.invoices[0].month == invoice.month;
+            let text = printed::text(&bill);
             assert_eq!(
-                printed::text(&bill).contains("Previous bill |"),
+                text.contains("Previous bill |") || text.contains("Previous bill, as corrected |"),
                 !is_first,
                 "{context}"
             );

@@ -126,7 +126,10 @@ pub(crate) fn recalculate_bill(bill: &Bill, registry: &Registry) -> Result<(), S
 /// The comparison with the bill before leads from that total to this one. Its kWh at the earlier
 /// price give one part, and this bill's kWh at the change of the price give another.
 fn recalculate_change(rows: &[Vec<String>]) -> Result<(), String> {
-    let Some(start) = rows.iter().position(|row| row[0] == "Previous bill") else {
+    let Some(start) = rows
+        .iter()
+        .position(|row| row[0].starts_with("Previous bill"))
+    else {
         return Ok(());
     };
     let parts = Vec::from_iter(rows[start..].iter().take_while(|row| row[1] != "CNY"));
