@@ -301,6 +301,10 @@ class Life:
         """One building or all are off for hours or days, but not at the last month's end."""
         estate = self.estate
         buildings = self.chance.choice([[1], [2], [3], [1, 2, 3]])
+
+        # The machines' clocks have just been stepped, and a gateway keeps no readings on a clock
+        # that the park has never confirmed.
+        deliver_until(estate, estate.now - estate.now % QUARTER_MS + QUARTER_MS)
         end_ms = estate.now + self.chance.choice([2, 30, 100]) * HOUR_MS
         if estate.now < END_MS:
             end_ms = min(end_ms, END_MS - HOUR_MS)

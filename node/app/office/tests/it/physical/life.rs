@@ -142,6 +142,12 @@ impl Life {
             2 if has_gateway => from + delay + 3 * DAY,
             _ => from + delay,
         };
+        // November's approval waits for a tenant who has moved in by then.
+        let at = if from < ENDS[1] {
+            at.min(ENDS[1] + DAY - 1)
+        } else {
+            at
+        };
 
         // An unknown opening leaves everything up to the adoption unbilled, at the whole site.
         let is_known = !has_gateway || seed % 3 == 1 || seed % 4 < 2;
