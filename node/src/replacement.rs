@@ -107,10 +107,9 @@ impl Lookout {
             return None;
         }
 
-        let restores = plans.iter().filter_map(|plan| plan.operation.restore());
-        self.await_own_log(restores.map(|restore| restore.size).max()?)
-            .await;
-
+        if !plans.is_empty() {
+            self.await_own_log().await;
+        }
         for plan in plans {
             let id = plan.id();
             if !self.ignored.contains(&id) && self.ask(move |view| replaces(&plan, view)).await? {
@@ -120,13 +119,11 @@ impl Lookout {
         None
     }
 
-    /// After a power cut, a node applies its newest entries only once it leads again. Until then,
-    /// it could not tell that a restore continues them.
-    async fn await_own_log(&self, size: u64) {
-        let is_behind = move |view: &View| {
-            let replica = view.replica;
-            view.history.size() < size && replica.applied_index() < replica.last_entry().index
-        };
+    /// A node that has just started applies its newest entries only once it leads again. Until
+    /// then, it knows neither the history that a restore continues, nor which keys are revoked.
+    async fn await_own_log(&self) {
+        let is_behind =
+            |view: &View| view.replica.applied_index() < view.replica.last_entry().index;
         let waiting = async {
             while self.ask(is_behind).await == Some(true) {
                 tokio::time::sleep(APPLY_PAUSE).await;
