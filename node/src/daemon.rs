@@ -382,7 +382,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     result.context("the event loop ended without a result")?
 }
 
-/// Stops the node for good, and returns the error with which it exits.
+/// Stops the node permanently, and returns the error with which it exits.
 async fn give_way(
     stopped: Stopped,
     data_dir: &Path,

@@ -64,7 +64,8 @@ pub(super) fn spread_energies(
         .iter()
         .zip(reported.registers.iter().skip(1))
     {
-        let (first, last) = (before.interval.next(), after.interval);
+        let first = before.interval.next();
+        let last = after.interval;
         let span = last.0.saturating_sub(before.interval.0);
         let segment = reported.segments.iter().rfind(|it| it.from <= last);
         if !(1..=span_max).contains(&span) || segment.is_some_and(|own| own.from > first) {
