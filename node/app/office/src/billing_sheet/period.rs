@@ -113,13 +113,24 @@ impl SheetPeriod {
 
     /// Whether the sheet may set the park's reading day, because nothing has been billed by it.
     pub(super) fn sets_reading_day(&self, park: Park<'_>) -> Option<u8> {
-        let is_first = park
-            .registry
-            .billing
-            .as_ref()
-            .is_some_and(|it| it.from == self.first);
-        self.other_day
-            .filter(|_| is_first || !has_periodic_meters(park.registry))
+        self.other_day.filter(|_| self.is_first_round(park))
+    }
+
+    /// Whether a first round on February 28 counts as that of the month's end. Its date cannot tell
+    /// such a park from one that reads on the 28th.
+    pub(super) fn assumes_month_end(&self, park: Park<'_>) -> bool {
+        let end = self.last.next();
+        let last_day = end.minus(DeliveryInterval::PER_DAY)..=end;
+
+        day_of_month(self.last, park) == READING_DAY_MAX
+            && last_day.contains(&self.read_at)
+            && rule(self.month, park).day == 1
+            && self.is_first_round(park)
+    }
+
+    fn is_first_round(&self, park: Park<'_>) -> bool {
+        let billing = park.registry.billing.as_ref();
+        billing.is_some_and(|rules| rules.from == self.first) || !has_periodic_meters(park.registry)
     }
 
     /// When the round before was due, if this one fits the park's reading day.

@@ -6,7 +6,7 @@ mod later;
 mod layouts;
 mod papers;
 mod payers;
-mod reading_day;
+pub(crate) mod reading_day;
 mod roles;
 pub(crate) mod surroundings;
 pub(crate) mod workbook;

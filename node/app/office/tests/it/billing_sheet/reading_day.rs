@@ -4,7 +4,7 @@ use wattle_office::Records as _;
 use wattle_office::plan::reading_rule::RuleChange;
 
 use super::super::office::{Office, at, yuan};
-use super::park;
+use super::{EDITIONS, park, uniform};
 
 fn sheet(date: &str, [previous, current]: [u32; 2]) -> String {
     format!("租户,表号,抄表日期,上月读数,本月读数\nmill,K1,{date},{previous},{current}\n")
@@ -15,7 +15,7 @@ fn reading_day(office: &Office) -> u8 {
     rule.map_or(1, |it| it.day)
 }
 
-pub(super) fn set_reading_day(office: &mut Office, day: u8) {
+pub(crate) fn set_reading_day(office: &mut Office, day: u8) {
     let mut change = RuleChange::default();
     change.day = Some(day);
     let rules = office.at_counter(|park, records| change.rules(&records.billing().unwrap(), park));
@@ -87,6 +87,25 @@ fn february_28_is_an_ordinary_reading_day_in_a_park_that_reads_on_the_28th() {
         period.tenants,
         (at("2027-01-28"), at("2027-02-28").minus(1))
     );
+}
+
+#[test]
+fn first_sheet_of_february_28_says_that_it_takes_the_date_for_the_end_of_the_month() {
+    let names_remedy = |office: &mut Office, date: &str, registers| {
+        let notes = office.upload_sheet(&sheet(date, registers), &[]).notes;
+        notes.iter().any(|note| note.ends_with("--reading-day 28"))
+    };
+    let mut office = Office::empty(at("2027-02-01"), EDITIONS.newest());
+    office.submit(uniform("0.80").action(at("2027-02-01")));
+    office.advance("2027-03-03");
+    office.use_browser();
+    assert!(names_remedy(&mut office.clone(), "2027-02-28", [0, 1_000]));
+    assert!(!names_remedy(&mut office.clone(), "2027-02-25", [0, 1_000]));
+
+    set_reading_day(&mut office, 28);
+    assert!(!names_remedy(&mut office, "2027-02-28", [0, 1_000]));
+    let period = office.oldest_draft().1.reading_period.unwrap();
+    assert_eq!(period.tenants.1, at("2027-02-28").minus(1));
 }
 
 #[test]
