@@ -1,4 +1,4 @@
-# A tag such as v0.10.0 publishes that version, once all checks have passed.
+# A tag such as v0.11.0 publishes that version, once all checks have passed.
 name: Release
 
 on:
