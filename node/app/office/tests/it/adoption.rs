@@ -14,7 +14,7 @@ use wattle_office::plan::adoption::{self, Answers, LastRegister, Opening, Subjec
 use wattle_office::plan::{DoubtCode, Refusal};
 use wattle_office::review::Reviewed;
 
-use super::office::{Office, at, uniform};
+use super::office::{Office, at, month, uniform};
 
 const MILL: MeterId = MeterId(1);
 const ROOF: MeterId = MeterId(2);
@@ -323,6 +323,44 @@ fn large_meter_without_a_ratio_is_asked_and_amended_from_its_start() {
         billed_kwh(office, Device::first(), FIRST_KEY, "2026-12-02"),
         TRUE_KWH
     );
+}
+
+#[test]
+fn meter_that_starts_with_a_month_is_adopted_whatever_the_state_of_the_month_before() {
+    let device = Device::new("2026-12-01", 1_000_000, 40);
+    for (is_approved, day) in [
+        (false, "2026-12-04"),
+        (true, "2026-12-04"),
+        (true, "2026-12-08"),
+    ] {
+        let mut office = listed("shop,1,20kW,,load,interval,0,1\n");
+        office.advance("2026-12-01");
+        let list = "participant,building,connection,meter,mode\nmill,1,200kW,load,interval";
+        office.import_list(list, "from=2026-12-01T00:00");
+        office.advance("2026-12-02");
+        if is_approved {
+            office.approve(month("2026-11"));
+        }
+
+        office.advance(day);
+        let mut offer = device.offer(FIRST_KEY, day);
+        offer.meter = MeterId(2);
+        let mut answers = Answers::default();
+        let opening = Opening::Stated(WattHours(1_000_000));
+        answers.openings.insert(offer.meter, opening);
+        answers.ratios.insert(offer.meter, ratio(40));
+        assert_eq!(adopt(&mut office, &[offer], &answers), "", "{day}");
+
+        device.report(&mut office, FIRST_KEY, day, "2027-01-01");
+        office.advance("2027-01-02");
+        let desk = office.desk();
+        // 31 days of 40 kW at 0.80.
+        assert_eq!(
+            desk.billed(desk.id("mill"), "2026-12"),
+            "23,808.00",
+            "{day}"
+        );
+    }
 }
 
 /// A mill with a roof on 25 November, and the offers of its load and of its inverter.

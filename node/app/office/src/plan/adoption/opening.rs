@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use tr::tr;
-use wattle_client::api::{DraftMonth, GatewayMeter};
+use wattle_client::api::{DraftMonth, GatewayMeter, MonthState};
 use wattle_formats::bill::BilledMeter;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::metering::Revision;
@@ -228,7 +228,8 @@ impl Openings {
             );
             return Err(Refusal::new(what, tr!("correct it in the tenant list")));
         }
-        replace_opening(&offer.meter, [recorded, register], ratio, park, plan).map(|()| true)
+        let registers = [recorded, register];
+        replace_opening(&offer.meter, registers, ratio, park, records, plan).map(|()| true)
     }
 }
 
@@ -258,6 +259,7 @@ fn replace_opening(
     [recorded, register]: [WattHours; 2],
     ratio: Ratio,
     park: Park<'_>,
+    records: &dyn Records,
     plan: &mut Plan,
 ) -> Result<(), Refusal> {
     let meter = offered.meter;
@@ -268,7 +270,13 @@ fn replace_opening(
     if from <= read_at {
         show_energy_since(from, register, ratio, offered, park, plan)?;
     }
-    plan.actions.push(if interval < park.now {
+
+    let months = records.billing().unwrap_or_default().months;
+    let mut locked = months
+        .iter()
+        .filter(|month| month.state == MonthState::Locked);
+    let is_locked = locked.any(|month| month.last == interval);
+    plan.actions.push(if interval < park.now && !is_locked {
         Action::ReviseReadings(Revision {
             meter,
             first: interval,
@@ -279,7 +287,7 @@ fn replace_opening(
             reason: tr!("the opening register of a gateway's meter"),
         })
     } else {
-        // A reading cannot lie in the future.
+        // A reading can lie neither in the future, nor in the approved month before the meter's.
         Action::ResetRegister {
             meter,
             interval: from,
