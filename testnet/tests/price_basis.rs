@@ -14,6 +14,7 @@ struct Park {
     fixture: FoundingFixture,
     url: String,
     month: &'static str,
+    advance: Box<dyn Fn(&str)>,
 }
 
 impl Park {
@@ -25,6 +26,7 @@ impl Park {
             fixture,
             url,
             month,
+            advance: Box::new(advance),
         };
 
         park.said("registrar start");
@@ -46,7 +48,7 @@ impl Park {
         ));
         park.said("treasurer deposit --participant mill --amount 1000 --reference R1 --yes");
 
-        advance(&format!("{month}-10T11:01"));
+        (park.advance)(&format!("{month}-10T11:01"));
         park.said(&format!(
             "reading submit --meter 1 --register 100kWh --at {month}-10T11:00"
         ));
@@ -137,6 +139,17 @@ impl Park {
         all
     }
 
+    /// Runs the last command for prices that `doctor` prints, which is for the earliest month.
+    fn follow_doctor(&self) {
+        let said = self.said("doctor");
+        let start = said.rfind("registrar tariff set").unwrap();
+        let remedy = &said[start..start + said[start..].find("TEXT").unwrap()];
+        let remedy = remedy
+            .replace("HOURS", "valley0:00-8:00,peak16:00-22:00")
+            .replace("PRICES", "peak=1.1,flat=0.7,valley=0.4");
+        self.said(&format!("{remedy} bill --yes"));
+    }
+
     /// Checks that every surface has the sentence, or else that none doubts the prices.
     #[track_caller]
     fn assert_says(&self, basis: &str, sentence: Option<&str>) {
@@ -191,13 +204,19 @@ fn another_provinces_prices_are_named_everywhere_until_the_doctors_remedy_is_fol
     let sentence = "Nobody has stated the hours and prices of 2027-02";
     park.assert_says("unstated", Some(sentence));
 
-    let said = park.said("doctor");
-    let start = said.find("registrar tariff set").unwrap();
-    let remedy = &said[start..start + said[start..].find("TEXT").unwrap()];
-    let remedy = remedy
-        .replace("HOURS", "valley0:00-8:00,peak16:00-22:00")
-        .replace("PRICES", "peak=1.1,flat=0.7,valley=0.4");
-    park.said(&format!("{remedy} bill --yes"));
+    park.follow_doctor();
     park.assert_basis("current");
     assert!(!park.said("doctor").contains("tariff 1"));
+}
+
+#[test]
+fn doctor_also_states_the_prices_of_an_ended_month_that_is_not_approved() {
+    let park = Park::start("shaanxi", "2027-02");
+    (park.advance)("2027-03-01T09:00");
+    let sentence = "Nobody has stated the hours and prices of 2027-02";
+    let is_named = || Ok(park.said("doctor").contains(sentence).then_some(()));
+    wait_for("the ended month", PATIENCE, is_named).unwrap();
+
+    park.follow_doctor();
+    assert!(!park.said("doctor").contains("Nobody has stated"));
 }

@@ -9,6 +9,7 @@ use wattle_reports::receivables::Receivables;
 use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_words::shown;
 
+use super::tariffs::unstated_in_ended_months;
 use super::{Check, Observations};
 use crate::shared::client::accounts::customers;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
@@ -90,6 +91,7 @@ fn office_work(registry: &Registry, settings: &Settings) -> Result<Option<Vec<Pr
     Ok(Some(
         tasks(&status, park.offset())
             .into_iter()
+            .chain(unstated_in_ended_months(&status, park.office(registry)))
             .chain(failed_checks(&client, &status, registry)?)
             .chain(arrears)
             .chain(browsers)

@@ -3,11 +3,14 @@
 use tr::tr;
 use wattle_checks::billing::time_argument;
 use wattle_checks::node::Problem;
-use wattle_client::api::{RegisteredTariff, Registry, Status};
+use wattle_client::api::{
+    BillingStatus, MonthState, RegisteredTariff, Registry, Status, UnclosedMonth,
+};
 use wattle_defaults::park::TARIFF;
+use wattle_formats::registration::TariffId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::tariff::{Band, Tariff};
-use wattle_office::price_basis;
+use wattle_office::{Park, price_basis};
 use wattle_reports::price_basis::PriceBasis;
 use wattle_words::moment::of_month;
 
@@ -66,11 +69,7 @@ fn problem(
         basis.sentence(month)?
     };
     let remedy = if basis.is_unstated() && registry.billing.is_some() {
-        format!(
-            "wattle registrar tariff set {} --hours HOURS --price PRICES --from {} --reason TEXT",
-            row.id.0,
-            time_argument(of_month(month, offset)?.0.max(row.from), offset)
-        )
+        state_prices(row.id, of_month(month, offset)?.0.max(row.from), offset)
     } else {
         update_advice(row.id, month)
     };
@@ -78,6 +77,34 @@ fn problem(
         tr!("tariff {0}: {reason}", row.id.0, reason),
         remedy,
     ))
+}
+
+/// One warning for each ended month that is not approved, and whose prices nobody has stated.
+pub(super) fn unstated_in_ended_months(billing: &BillingStatus, park: Park<'_>) -> Vec<Problem> {
+    let current = LocalMonth::of(park.now, park.offset());
+    let problem = |open: &UnclosedMonth| {
+        let basis = price_basis::of_tariff(TARIFF, open.first, park.registry, park.offset());
+        let is_billed = price_basis::of_bills(None, open.month, park).is_unstated();
+        let sentence = basis
+            .sentence(open.month)
+            .filter(|_| basis.is_unstated() && is_billed)?;
+        Some(Problem::new(
+            sentence,
+            state_prices(TARIFF, open.first, park.offset()),
+        ))
+    };
+
+    let months = billing.months.iter();
+    let ended = months.filter(|open| open.month < current && open.state != MonthState::Locked);
+    ended.filter_map(problem).collect()
+}
+
+fn state_prices(tariff: TariffId, from: DeliveryInterval, offset: i16) -> String {
+    format!(
+        "wattle registrar tariff set {} --hours HOURS --price PRICES --from {} --reason TEXT",
+        tariff.0,
+        time_argument(from, offset)
+    )
 }
 
 fn is_2023_formula(tariff: &Tariff) -> bool {
@@ -92,7 +119,6 @@ mod tests {
     use crate::shared::client::registry_fixture::registry;
     use crate::shared::client::registry_fixture::status;
     use wattle_defaults::published;
-    use wattle_formats::registration::TariffId;
     use wattle_market::tariff::CalendarTariff;
     use wattle_market::units::Price;
 
