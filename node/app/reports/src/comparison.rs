@@ -349,6 +349,8 @@ impl Comparison {
                 all - differing,
                 all
             )
+        } else if self.figures().all(|(_, sheet, _)| sheet.energy.is_none()) {
+            tr!("The sheet has neither amounts nor kWh, so nothing was compared.")
         } else {
             tr!(
                 "The sheet has no amounts, so the money was not compared. The kWh agree for {0} of \

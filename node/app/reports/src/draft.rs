@@ -345,7 +345,10 @@ pub fn is_reconciled(flag: &Flag, reconciliation: Option<&Reconciliation>) -> bo
 /// The account position and its parts, labeled the same everywhere.
 pub fn position_figures(position: &Position) -> Vec<(String, String)> {
     vec![
-        (tr!("Unbilled charges"), shown::amount(position.unbilled)),
+        (
+            tr!("Charges not posted yet"),
+            shown::amount(position.unbilled),
+        ),
         (
             tr!("Balance after unbilled charges"),
             shown::amount(position.position),
