@@ -49,6 +49,9 @@ pub struct BillingSheet {
     pub date: Option<String>,
     /// The month in its title, as `2026-12`.
     pub month: Option<String>,
+    /// That month from 1 to 12, also if the title has no year.
+    #[serde(default)]
+    pub month_of_year: Option<u8>,
     /// The file's format and sheets.
     pub how: Vec<String>,
     /// The line of each row of totals, and its total amount in millionths of a yuan.
@@ -159,6 +162,19 @@ impl BillingSheet {
         self.column(role).is_some()
     }
 
+    /// Whether it has a column for the rows' prices, even if all of its cells are blank.
+    #[must_use]
+    pub fn has_price_column(&self) -> bool {
+        let is_blank = |at: usize| {
+            let mut cells = self.rows.iter().filter_map(|row| row.cells.get(at));
+            cells.all(String::is_empty)
+        };
+        let is_blank_price = |(at, column): (usize, &SheetColumn)| {
+            proposals::by_heading(&column.header) == Some(SheetRole::Price) && is_blank(at)
+        };
+        self.has(SheetRole::Price) || self.columns.iter().enumerate().any(is_blank_price)
+    }
+
     /// The first column with a role.
     #[must_use]
     pub fn column(&self, role: SheetRole) -> Option<usize> {
@@ -245,7 +261,11 @@ pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<BillingSheet, FileErr
             how,
             ..BillingSheet::default()
         };
-        (sheet.date, sheet.month) = dates::stated(&cells.rows, &header, options);
+        let (date, titled) = dates::stated(&cells.rows, &header, options);
+        sheet.date = date;
+        sheet.month = titled.and_then(|own| Some(format!("{}-{:02}", own.year?, own.month)));
+        sheet.month_of_year = titled.map(|own| own.month);
+
         let rows = header.meter_rows(&cells.rows);
         sheet.columns = columns(&cells.rows, &header, &rows, options)?;
 

@@ -154,12 +154,12 @@ impl ChangeDetails {
             .filter(|it| it.action == "set_lease")
             .cloned()
             .collect();
-        all.retain(|change| {
-            !is_tariff(change)
-                || !leases
-                    .iter()
-                    .any(|own| own.first == change.first && own.event > change.event)
-        });
+        let reports = |lease: &Backdated, change: &Backdated| {
+            lease.first == change.first
+                && lease.event > change.event
+                && changes_tariff(lease, registry)
+        };
+        all.retain(|change| !is_tariff(change) || !leases.iter().any(|own| reports(own, change)));
     }
 
     /// Gives a backdated lease the reason that was recorded for this tenant before it.
@@ -172,6 +172,17 @@ impl ChangeDetails {
             change.reason.clone_from(&reason.text);
         }
     }
+}
+
+/// Whether a point has another tariff from the start of a lease than it had before.
+fn changes_tariff(lease: &Backdated, registry: &Registry) -> bool {
+    let mut points = registry.points.iter().map(|row| &row.point);
+    let point = points.find(|point| Some(point.id) == lease.point);
+    point.is_none_or(|point| {
+        let [before, after] =
+            [lease.first.minus(1), lease.first].map(|at| registry.lease(point, at));
+        before.tariff != after.tariff
+    })
 }
 
 fn uses(point: &Point, tariff: TariffId, change: &Backdated, registry: &Registry) -> bool {

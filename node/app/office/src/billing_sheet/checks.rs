@@ -1,15 +1,12 @@
 //! What shows that a sheet is misread or incomplete, before anything is signed.
 
 use tr::tr;
-use wattle_defaults::park::TARIFF;
 use wattle_files::sheet::{BillingSheet, RowKind, SheetRole};
-use wattle_market::interval::LocalMonth;
 use wattle_market::units::Price;
-use wattle_reports::changes::is_sheet_reason;
 use wattle_reports::comparison::is_beyond_tolerance;
 use wattle_words::shown;
 
-use super::fees::has_sheet_fee;
+use super::fees::{has_sheet_fee, has_sheet_price};
 use super::period::SheetPeriod;
 use super::{Conversion, ConvertedRow, RowStatus, registers};
 use crate::plan::reading_rule::{has_import_meter, unmeasured_losses, wrong_day_text};
@@ -65,10 +62,12 @@ pub(super) fn add(conversion: &mut Conversion<'_>, records: &dyn Records) {
 
     conversion.doubts = doubts;
     conversion.notes = notes(conversion);
+
+    let has_prices = conversion.sheet.has_price_column();
     for row in &mut conversion.rows {
         let unapplied = unapplied_answer(row, &period, park);
         row.notes.extend(unapplied);
-        if conversion.sheet.has(SheetRole::Price) && has_lost_price(row, &period, park, records) {
+        if has_prices && has_lost_price(row, &period, park, records) {
             row.values.has_lost_price = true;
             row.notes.push(tr!(
                 "The price is blank, so the park's tariff applies again."
@@ -109,28 +108,8 @@ fn has_lost_price(
     records: &dyn Records,
 ) -> bool {
     let is_blank = row.payer().is_some() && row.values.price.is_none() && row.energy.is_some();
-    let Some(point) = row.point.filter(|_| is_blank) else {
-        return false;
-    };
-    let lease = park.registry.lease(point, period.last);
-    if lease.tariff == TARIFF || lease.demand_price == Some(0) && lease.tariff != point.tariff {
-        return false;
-    }
-
-    let versions = park.registry.tariffs.iter();
-    let versions =
-        versions.filter(|version| version.id == lease.tariff && version.from <= period.last);
-    let since = versions.map(|version| version.from).max();
-    let customer = records.customer(point.participant);
-    let mut changes = customer
-        .into_iter()
-        .flat_map(|customer| customer.invoices.backdated);
-    changes.any(|change| {
-        let month = LocalMonth::of(change.first, park.offset());
-        change.action == "set_tariff"
-            && Some(change.first) == since
-            && is_sheet_reason(&change.reason, month)
-    })
+    let point = row.point.filter(|_| is_blank);
+    point.is_some_and(|point| has_sheet_price(point, period.last, park, records))
 }
 
 /// A rating or a first day that a registered meter does not have.

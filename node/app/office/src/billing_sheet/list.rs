@@ -239,6 +239,7 @@ fn point_cells(
         let cleared = (is_stated || has_ended).then(|| "none".to_owned());
         if rows.iter().all(|row| row.values.has_lost_price) {
             cells.insert("tariff", TARIFF.0.to_string());
+            cells.insert("fixed price", "none".to_owned());
         }
         cells.extend(fee.or(cleared).map(|it| ("fee", it)));
     }

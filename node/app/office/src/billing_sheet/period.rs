@@ -44,7 +44,7 @@ impl SheetPeriod {
             .map_or(park.now, |it| it.from);
         let of_rows = commonest(sheet.rows.iter().filter_map(|it| row_time(it, park)));
         let stated = of_rows.or_else(|| time(sheet.date.as_ref()?, park));
-        let titled = || Some(closing(moment::month(sheet.month.as_ref()?).ok()?, park));
+        let titled = || Some(closing(titled_month(sheet, park)?, park));
         let read_at = stated
             .or_else(|| {
                 titled()
@@ -147,6 +147,20 @@ impl SheetPeriod {
             park.time(self.read_at)
         }
     }
+}
+
+/// The month in a sheet's title. Without a year, it is the latest such month up to the next one.
+fn titled_month(sheet: &BillingSheet, park: Park<'_>) -> Option<LocalMonth> {
+    if let Some(stated) = &sheet.month {
+        return moment::month(stated).ok();
+    }
+
+    let number = u32::from(sheet.month_of_year?);
+    let next = LocalMonth::of(park.now, park.offset()).0 + 1;
+    let mut recent = (0..=next).rev().take(12);
+    recent
+        .find(|month| month % 12 + 1 == number)
+        .map(LocalMonth)
 }
 
 /// The time in a row's own cell. A month stands for the day that closes it.

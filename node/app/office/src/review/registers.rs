@@ -130,7 +130,12 @@ impl Examiner<'_> {
              is probably meant.",
             wattle_reports::payment::Date::of(at.start(), offset)
         );
-        if end == at.last_of_month(offset).next() && !self.plan.notes.contains(&note) {
+        let rule = self.park.registry.reading_rule(at);
+        let is_reading_day = rule.is_some_and(|rule| rule.closing_day(at, offset) == at);
+        if end == at.last_of_month(offset).next()
+            && !is_reading_day
+            && !self.plan.notes.contains(&note)
+        {
             self.plan.notes.push(note);
         }
     }

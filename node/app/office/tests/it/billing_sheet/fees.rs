@@ -148,6 +148,62 @@ fn blank_price_returns_to_the_parks_tariff() {
 }
 
 #[test]
+fn each_month_has_its_sheets_price_or_for_a_blank_price_the_parks_tariff() {
+    // Each month has 1,000 kWh, and a fee that differs from the last.
+    for prices in [
+        ["0.95", "", ""],
+        ["", "0.95", ""],
+        ["0.95", "0.90", ""],
+        ["0.95", "", "0.95"],
+        ["0.95", "0.90", "0.95"],
+    ] {
+        let mut office = park();
+        for (month, price) in (10..).zip(prices) {
+            let sheet = with_column(month, ",单价,电损费", &format!(",{price},{month}"));
+            office.upload_sheet(&sheet, &["column:电损费=fee"]);
+
+            let name = format!("2026-{month}");
+            let total = price.parse().unwrap_or(0.80) * 1_000.0 + f64::from(month);
+            assert_eq!(
+                office.bills(&name),
+                [format!("mill {total:.2}")],
+                "{prices:?}"
+            );
+            office.close(&name);
+            office.advance(["2026-12-02", "2027-01-02", "2027-02-02"][month as usize - 10]);
+        }
+    }
+}
+
+#[test]
+fn blank_price_of_a_second_upload_corrects_the_first() {
+    for prices in [["", "0.95", ""], ["0.90", "0.95", ""]] {
+        let mut office = park();
+        for price in prices {
+            let sheet = with_column(10, ",单价,电损费", &format!(",{price},10"));
+            office.upload_sheet(&sheet, &["column:电损费=fee"]);
+        }
+        assert_eq!(office.bills("2026-10"), ["mill 810.00"], "{prices:?}");
+    }
+}
+
+#[test]
+fn blank_price_keeps_the_price_of_a_tenant_list() {
+    let mut office = park();
+    let list = "participant,building,connection,meter,asset,mode,profile,register (kWh),energy price\n\
+        mill,1,100kW,load,K1,periodic,flat,0,0.95\n";
+    office.import_list(list, "from=2026-10-01");
+
+    for _ in 0..2 {
+        office.upload_sheet(
+            &with_column(10, ",单价,电损费", ",,10"),
+            &["column:电损费=fee"],
+        );
+        assert_eq!(office.bills("2026-10"), ["mill 960.00"]);
+    }
+}
+
+#[test]
 fn tenant_list_takes_bands_without_hours_and_a_common_area_under_the_roof() {
     let mut office = park();
     let [table, _] = super::super::bills::two_band_prices([1.10, 0.30], 0.0);

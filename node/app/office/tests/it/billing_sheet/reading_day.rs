@@ -61,6 +61,25 @@ fn park_with_the_wrong_day_is_told_a_remedy_that_gives_the_bills_of_its_sheet() 
     assert_eq!(total, Some(yuan("560")));
 }
 
+#[test]
+fn title_without_a_year_dates_the_sheet_of_the_month_before_the_parks_first() {
+    let titled = |title: &str, previous: u32, current: u32| {
+        format!(
+            "{title}\nTenant,Meter,Previous reading,Current reading\nmill,K1,{previous},{current}\n"
+        )
+    };
+    for [opening, first] in [
+        ["Electricity, September", "Electricity, October"],
+        ["9月电费", "10月电费"],
+    ] {
+        let mut office = park();
+        office.upload_sheet(&titled(opening, 100, 500), &[]);
+        let uploaded = office.upload_sheet(&titled(first, 500, 1_500), &[]);
+        assert_eq!(uploaded.raised, [""; 0]);
+        assert_eq!(office.bills("2026-10"), ["mill 800.00"], "{first}");
+    }
+}
+
 /// A park that reads on some day, after the sheets of its first months. It is in the month `last`.
 fn read_monthly(day: u8, last: u32) -> Office {
     let mut office = park();
@@ -80,7 +99,8 @@ fn read_monthly(day: u8, last: u32) -> Office {
 fn february_28_is_an_ordinary_reading_day_in_a_park_that_reads_on_the_28th() {
     let mut office = read_monthly(28, 14);
     office.advance("2027-03-03");
-    office.upload_sheet(&sheet("2027-02-28", [4_000, 5_000]), &[]);
+    let uploaded = office.upload_sheet(&sheet("2027-02-28", [4_000, 5_000]), &[]);
+    assert!(!uploaded.notes.concat().contains("24:00"), "{uploaded:?}");
 
     let period = office.oldest_draft().1.reading_period.unwrap();
     assert_eq!(

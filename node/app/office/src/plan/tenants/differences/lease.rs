@@ -155,12 +155,13 @@ impl Finder<'_> {
             };
             // A cleared term always equals what the point had before its lease.
             let is_outdated = is_outdated && (stated == current || !is_cleared(stated, line));
-            // A month's own fee replaces nothing, even if an earlier month had the same.
-            let is_months_fee = matches!(stated, Term::Fee(_))
-                && self.start.changes_from == Some(from)
+            // A month's own fee replaces nothing. It and the price may repeat an earlier month's.
+            let is_new_month = self.start.changes_from == Some(from)
                 && self.start.unclosed <= from
                 && starts.iter().all(|start| *start < from);
-            let is_outdated = is_outdated && !is_months_fee;
+            let is_months_fee = is_new_month && matches!(stated, Term::Fee(_));
+            let is_months_price = is_new_month && matches!(stated, Term::Pricing(_));
+            let is_outdated = is_outdated && !is_months_fee && !is_months_price;
             if !is_outdated {
                 self.keeps_closed(since);
             }
