@@ -139,9 +139,17 @@ impl Park {
         all
     }
 
+    /// What `doctor` says, on one line. It fails once the meter has been silent for days.
+    fn diagnosis(&self) -> String {
+        let output = self
+            .fixture
+            .run("desk", &format!("doctor --url {}", self.url));
+        Vec::from_iter(String::from_utf8_lossy(&output.stdout).split_whitespace()).join(" ")
+    }
+
     /// Runs the last command for prices that `doctor` prints, which is for the earliest month.
     fn follow_doctor(&self) {
-        let said = self.said("doctor");
+        let said = self.diagnosis();
         let start = said.rfind("registrar tariff set").unwrap();
         let remedy = &said[start..start + said[start..].find("TEXT").unwrap()];
         let remedy = remedy
@@ -214,9 +222,9 @@ fn doctor_also_states_the_prices_of_an_ended_month_that_is_not_approved() {
     let park = Park::start("shaanxi", "2027-02");
     (park.advance)("2027-03-01T09:00");
     let sentence = "Nobody has stated the hours and prices of 2027-02";
-    let is_named = || Ok(park.said("doctor").contains(sentence).then_some(()));
+    let is_named = || Ok(park.diagnosis().contains(sentence).then_some(()));
     wait_for("the ended month", PATIENCE, is_named).unwrap();
 
     park.follow_doctor();
-    assert!(!park.said("doctor").contains("Nobody has stated"));
+    assert!(!park.diagnosis().contains("Nobody has stated"));
 }
