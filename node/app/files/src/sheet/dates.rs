@@ -108,13 +108,14 @@ fn parts(row: &Row) -> Vec<&str> {
 }
 
 /// The month of a title such as 2026年12月电费表, 12月电费, “December 2026” or “Power 2026-12”, with its
-/// year if it has one. A whole date says when the sheet was made.
+/// year if it has one. A whole date says when the sheet was made, and 7月起 when a rule began.
 fn month(title: &str) -> Option<TitledMonth> {
     let title = title.to_lowercase();
     let words = words_and_numbers(&title);
     let is_number = |word: &str| word.starts_with(|sign: char| sign.is_ascii_digit());
     let year = |word: &str| word.parse().ok().filter(|year| (2000..2200).contains(year));
     let numeral = |word: &str| word.parse().ok().filter(|month| (1..=12).contains(month));
+    let any_year = words.iter().find_map(|word| year(word));
 
     let (year, month, rest) = (0..words.len()).find_map(|at| match words[at..] {
         [first, "年", second, "月", ..] | [first, "-" | "." | "/", second, ..] => {
@@ -125,11 +126,10 @@ fn month(title: &str) -> Option<TitledMonth> {
         [first, ..] => {
             let follows_day = at > 0 && is_number(words[at - 1]) && year(words[at - 1]).is_none();
             let month = named_month(first).filter(|_| !follows_day)?;
-            let stated = words.iter().find_map(|word| year(word));
             let has_year_next = words.get(at + 1).is_some_and(|next| year(next).is_some());
             // In a sentence, “may” is no month.
             let is_month = first != "may" || has_year_next || at + 1 == words.len();
-            is_month.then_some((stated, month, at + 1 + usize::from(has_year_next)))
+            is_month.then_some((any_year, month, at + 1 + usize::from(has_year_next)))
         }
         [] => None,
     })?;
@@ -137,8 +137,10 @@ fn month(title: &str) -> Option<TitledMonth> {
     let mut after = words[rest..]
         .iter()
         .filter(|word| !["-", ".", "/"].contains(word));
-    let has_day = after.next().is_some_and(|word| is_number(word));
-    (!has_day).then_some(TitledMonth { year, month })
+    let is_date = after
+        .next()
+        .is_some_and(|word| is_number(word) || *word == "起");
+    (!is_date).then_some(TitledMonth { year, month })
 }
 
 /// The runs of Latin letters and of digits in a text, and each other sign but spaces and commas.
@@ -192,6 +194,7 @@ mod tests {
         for title in [
             "2026年11月3日制表",
             "11月3日",
+            "备注：7月起调价",
             "Printed 2026-11-03",
             "3 November 2026",
             "November 3, 2026",
