@@ -144,8 +144,18 @@ fn enter_utility_bill(clerk: &mut Clerk<'_>, truth: &Truth, index: usize, place:
     assert_eq!(drafted(&mut clerk.office), previewed, "{place}");
 }
 
-/// A faultless month has no warning, apart from a loss that the office has chosen to bear, or
-/// prices of its own that it has not renewed.
+/// Whether the utility's average price truly moves by over a fifth. It can if a basic charge ends
+/// in a month of holidays.
+fn has_price_jump(truth: &Truth, index: usize) -> bool {
+    let average = |month| {
+        let bill = truth.utility_bill(month);
+        bill.total / bill.imported
+    };
+    index > 0 && (average(index) / average(index - 1) - 1.0).abs() > 0.2
+}
+
+/// A faultless month has no warning, apart from such a jump, a loss that the office has chosen to
+/// bear, or prices of its own that it has not renewed.
 fn approve(office: &mut Office, truth: &Truth, index: usize, place: &str) {
     let name = truth.story.month(index);
     office.share();
@@ -156,6 +166,7 @@ fn approve(office: &mut Office, truth: &Truth, index: usize, place: &str) {
     let mut warnings = office.desk().warnings(&name);
     warnings.retain(|warning| match &*warning.code {
         "money.margin" => !is_loss,
+        "money.price" => !has_price_jump(truth, index),
         "draft.old_prices" => truth.story.choices[index].prices,
         _ => true,
     });
