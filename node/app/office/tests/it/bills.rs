@@ -50,6 +50,15 @@ fn bills_of_random_parks_match_the_reference_model_of_their_leases() {
 }
 
 #[test]
+fn bill_is_checked_when_a_vacant_units_sub_meter_is_read_before_the_month_ends() {
+    let park = Park::with_sharing(202_701_050_019);
+    let vacated = [Term::SubMeter, Term::Parent, Term::MoveOut];
+    assert!(park.has(Term::ReadingDay));
+    assert!(vacated.into_iter().all(|term| park.tenants[3].has(term)));
+    run(&park);
+}
+
+#[test]
 fn importing_the_true_files_corrects_the_bills_after_data_entry_mistakes() {
     // After the close, a correction only credits the neighbors' shares of shared energy.
     for_each_park(Park::random, twin::run);

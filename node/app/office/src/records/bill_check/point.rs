@@ -71,6 +71,25 @@ impl PointMeters<'_> {
         Some((start, end))
     }
 
+    /// A sub-meter's whole period, if the row's point had its parent throughout. The row of a vacant
+    /// unit omits the intervals without energy, so its own ends need not have registers.
+    fn deducted_period(&self, row: &BilledMeter) -> Option<Period> {
+        let registry = &self.state.registry;
+        let meter = registry.meters().get(&row.meter)?;
+        let month = (self.draft.first, self.draft.last);
+        let read = self.state.meter_period(meter, month);
+        let (first, last) = read.map_or(month, |period| (period.first, period.last));
+
+        let start = registry.points().get(&row.point)?.from;
+        let has_parent = |at| {
+            let parent = self.state.parent_meter(meter, at);
+            parent.is_some_and(|parent| registry.tenancy().point_of(parent, at) == row.point)
+        };
+        let is_occupied = start <= first && !registry.tenancy().has_ended(row.point, last);
+        (row.is_deducted && is_occupied && has_parent(first) && has_parent(last))
+            .then_some((first, last))
+    }
+
     /// Whether no interval of the point was measured.
     pub(super) fn is_unmeasured(&self) -> bool {
         let mut own = self.counted().filter(|it| !it.is_deducted);
@@ -82,12 +101,10 @@ impl PointMeters<'_> {
         let mut sum = Cost::ZERO;
         let mut added = Cost::ZERO;
         for row in self.counted() {
-            let cost = pricer.cost(
-                row.meter,
-                (row.first, row.last),
-                self.priced_period(row)?,
-                tariff,
-            )?;
+            let priced = self.priced_period(row)?;
+            let cost = pricer
+                .cost(row.meter, (row.first, row.last), priced, tariff)
+                .or_else(|| pricer.cost(row.meter, self.deducted_period(row)?, priced, tariff))?;
             sum = sum.plus(cost, adds_to_purchases(row));
             if adds_to_purchases(row) {
                 added = added.plus(cost, true);
