@@ -20,6 +20,7 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::log::Policy;
 use wattle_verify::claim::{Finding, Report, Status};
 use wattle_verify::verify;
+use wattle_verify::voters::Obstacle;
 
 use crate::harness::datasets::{self, BundledError};
 use crate::harness::keyring::Keyring;
@@ -95,6 +96,12 @@ fn is_failed_or_newer(finding: &Finding) -> bool {
     finding.status == Status::Failed || finding.status == Status::NotChecked && is_newer()
 }
 
+/// Only its opening state could tell whether a cut's unknown signer is a voter, and that state is
+/// not loaded without the policy's signatures.
+fn is_cut_of_other_voters(report: &Report) -> bool {
+    !report.is_ok() && matches!(report.succession(), Err(Obstacle::Cut))
+}
+
 impl Forger {
     /// Records the small park and checks that it is honest.
     ///
@@ -145,12 +152,12 @@ impl Forger {
         verify(files, &self.policy, &mut |_| {})
     }
 
-    /// Whether the tampering is detected: a check fails, or the changed data could only come from a
-    /// newer program.
+    /// Whether the tampering is detected: a check fails, or the verifier gives no verdict because
+    /// the changed data could come from a newer program, or be a cut that later voters signed.
     #[must_use]
     pub fn is_found(&self, forged: &ForgedExport) -> bool {
         let report = self.judge(&forged.files);
-        report.claims.iter().any(is_failed_or_newer)
+        report.claims.iter().any(is_failed_or_newer) || is_cut_of_other_voters(&report)
     }
 
     /// The mutation for a seed, or `None` if it leaves the export unchanged.
@@ -284,5 +291,27 @@ mod tests {
             found += 1;
         }
         assert!(found > 180, "{found} of 200 seeds changed something");
+    }
+
+    #[test]
+    fn renamed_cosigner_fails_a_whole_export_and_leaves_a_cut_without_a_verdict() {
+        let forger = Forger::prepare().unwrap();
+        let renamed = |honest: &Files| {
+            let note = String::from_utf8(honest.0["checkpoint"].clone()).unwrap();
+            let note = note.replace("/node/1 ", "/node/0 ");
+            let mut files = honest.clone();
+            files.0.insert("checkpoint".to_owned(), note.into_bytes());
+            files
+        };
+
+        let whole = forger.judge(&renamed(&forger.files));
+        assert!(whole.claims.iter().any(is_failed_or_newer));
+        assert!(!is_cut_of_other_voters(&whole));
+
+        let cut = forger.forge_part(20_270_105_001_585).unwrap();
+        assert!(cut.files == renamed(&forger.part.files), "{}", cut.what);
+        assert!(!forger.judge(&cut.files).is_ok());
+        assert!(forger.is_found(&cut));
+        assert!(!is_cut_of_other_voters(&forger.judge(&forger.part.files)));
     }
 }
