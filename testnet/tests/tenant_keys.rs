@@ -111,4 +111,6 @@ fn forgotten_passphrase_and_second_computer_lead_to_an_invitation() {
         let said = refusal(&park, &format!("{line} {options}"));
         assert!(said.contains("wattle login LINK"), "{said}");
     }
+    let said = refusal(&park, &format!("invite {options}"));
+    assert!(said.contains("ask the park office"), "{said}");
 }

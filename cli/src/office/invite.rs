@@ -93,6 +93,12 @@ pub(crate) fn run(
         _ if args.office || args.reader => None,
         (Some(name), _) => Some(participant::find(&park.registry()?, name)?),
         (None, Role::Tenant(own)) => Some(own),
+        (None, Role::Delegate(_)) => {
+            return Err(Failure::usage(
+                tr!("a key with limits cannot invite"),
+                tr!("ask the park office for another invitation"),
+            ));
+        }
         (None, _) => {
             return Err(Failure::usage(
                 tr!("no tenant was specified"),
