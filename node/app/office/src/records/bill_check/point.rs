@@ -71,8 +71,8 @@ impl PointMeters<'_> {
         Some((start, end))
     }
 
-    /// A sub-meter's whole period, if the row's point had its parent throughout. The row of a vacant
-    /// unit omits the intervals without energy, so its own ends need not have registers.
+    /// A sub-meter's whole period, if the row's point had its parent throughout. A vacant unit's
+    /// row omits the intervals without energy, so its own ends need not have registers.
     fn deducted_period(&self, row: &BilledMeter) -> Option<Period> {
         let registry = &self.state.registry;
         let meter = registry.meters().get(&row.meter)?;
