@@ -116,6 +116,7 @@ impl Setup<'_> {
 
         let files = read_files(&self.office, &names)?;
         directory::install(&files, self.node_args(), &node_settings)?;
+        allow_http(&self.node.join(CONFIG_FILE), address.host.is_none())?;
         if address.host.is_none() {
             folder::remove(&self.node.join(certificate))?;
         }
@@ -132,6 +133,18 @@ impl Setup<'_> {
                 .map(drop)
         })
     }
+}
+
+/// A node that has served TLS needs this setting to start on loopback without a certificate.
+fn allow_http(config: &Path, is_allowed: bool) -> Result<(), Failure> {
+    let text = folder::read_text(config)?;
+    let is_setting = |line: &str| line.split('=').next().map(str::trim) == Some("allow_http");
+    let mut lines = Vec::from_iter(text.lines().filter(|line| !is_setting(line)));
+    if is_allowed {
+        let header = lines.iter().take_while(|line| line.starts_with('#'));
+        lines.insert(header.count(), "allow_http = true");
+    }
+    folder::replace(config, format!("{}\n", lines.join("\n")).as_bytes())
 }
 
 /// Files of the office, in the form in which a joining machine receives them.
