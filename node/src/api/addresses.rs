@@ -111,7 +111,9 @@ pub(super) fn publish(api: &Api, members: &[NodeRecord]) -> Option<String> {
 
     let own = address(api_listen)?;
     let is_covered = is_covered(&own);
-    let has_moved = !is_covered && previous.is_some();
+    // Plain HTTP on loopback needs no certificate, wherever the node was reached before.
+    let is_closed = api.tls.is_none() && api_listen.ip().is_loopback();
+    let has_moved = !is_covered && !is_closed && previous.is_some();
     book.publish(
         if is_covered {
             Some(own.clone())
