@@ -23,6 +23,8 @@ use crate::shared::terminal::messages;
 
 /// The node's messages since its latest start.
 const LOG_FILE: &str = "wattled.log";
+/// Begins the line in which a node says why it exits.
+pub(super) const FATAL_PREFIX: &str = "wattled: ";
 /// The file in which a running node states its process.
 const READY_FILE: &str = "ready.json";
 /// The file that a node locks for as long as it runs.
@@ -154,8 +156,10 @@ impl Node {
         self.child = None;
         check_not_replaced(self.settings.data_dir()?)?;
         let log = folder::read_lossy(&self.log).unwrap_or_default();
-        let cause = log.find("error: ").map_or("", |start| &log[start..]);
-        let cause = Vec::from_iter(cause.split_whitespace().take(60)).join(" ");
+        let last_words = (log.lines())
+            .skip_while(|line| !line.starts_with(FATAL_PREFIX))
+            .flat_map(str::split_whitespace);
+        let cause = Vec::from_iter(last_words.take(60)).join(" ");
         Err(Failure::new(
             Exit::Failure,
             format!("{} {cause}", tr!("the node has stopped.")).trim(),

@@ -14,6 +14,7 @@ use wattle_client::system;
 use wattle_words::shown;
 
 use super::Setup;
+use super::process::FATAL_PREFIX;
 use crate::operator::node::join::service;
 use crate::shared::changes::review::warn;
 use crate::shared::files::folder;
@@ -147,7 +148,7 @@ fn unit_failure(reason: &str) -> Failure {
 /// The node's own error, or else systemd's. The lines after either only repeat that it has failed.
 fn reason_in(journal: &str) -> Option<&str> {
     let last_with = |text| journal.lines().rfind(|line| line.contains(text));
-    ["error: ", "Failed at step", "exited", "ailed"]
+    [FATAL_PREFIX, "Failed at step", "exited", "ailed"]
         .into_iter()
         .find_map(last_with)
 }
@@ -346,7 +347,7 @@ mod tests {
                    wattle-park.service: Failed with result 'exit-code'.";
         assert_eq!(reason_in(&format!("Started.\n{step}\n{end}")), Some(step));
 
-        let own = "error: cannot listen on 0.0.0.0:8080";
+        let own = "wattled: cannot listen on 0.0.0.0:8080";
         assert_eq!(reason_in(&format!("{step}\n{own}\n{end}")), Some(own));
         assert_eq!(reason_in("Started."), None);
     }
