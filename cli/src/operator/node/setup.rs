@@ -300,7 +300,7 @@ impl Setup<'_> {
 
     /// Brings up the node at its address, together with its backup.
     fn start(&mut self, has_new_certificate: bool, is_attended: bool) -> Result<Node, Failure> {
-        let has_moved = self.progress.installed.as_ref() != Some(&self.address);
+        let has_moved = self.progress.ready_address() != Some(&self.address);
         if has_moved {
             self.halt()?;
             self.install(has_new_certificate)?;
@@ -325,6 +325,7 @@ impl Setup<'_> {
             // A node that has rejoined knows the park only once it has caught up.
             messages::suppressed(|| node.wait_until(|status| is_member(status, status.node)))?;
             self.quietly("login", &self.address.urls(), &self.settings())?;
+            self.progress.is_moving = false;
             let earlier = self.progress.installed.replace(self.address.clone());
             let earlier = earlier.filter(|it| it.host.is_some() && self.address.host.is_some());
             self.progress.needs_invitations |=

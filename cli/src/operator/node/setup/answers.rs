@@ -46,6 +46,9 @@ pub(super) struct Progress {
     pub(super) address: Address,
     /// The address that the node's files and the saved login have.
     pub(super) installed: Option<Address>,
+    /// Whether a move has changed those files, and the node has not started with them yet.
+    #[serde(default)]
+    pub(super) is_moving: bool,
     /// Whether the park has its default settings, and a practice park its tenants.
     pub(super) has_defaults: bool,
     /// The key of the office's browser, and the address at which that browser keeps it.
@@ -105,6 +108,7 @@ impl Progress {
             is_service: false,
             address,
             installed: None,
+            is_moving: false,
             has_defaults: false,
             browser: None,
             invitation: None,
@@ -159,6 +163,11 @@ impl Progress {
 
         self.address = Address::ask(args, Some(&self.address), settings)?;
         Ok(self)
+    }
+
+    /// The address at which the node can start with its files as they are.
+    pub(super) fn ready_address(&self) -> Option<&Address> {
+        self.installed.as_ref().filter(|_| !self.is_moving)
     }
 
     pub(super) fn node_directory(&self, office: &Path) -> PathBuf {

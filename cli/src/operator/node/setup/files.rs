@@ -98,16 +98,19 @@ impl Setup<'_> {
     }
 
     /// Configures the stopped node for its address. It gets a certificate only if others reach it.
-    pub(super) fn install(&self, has_new_certificate: bool) -> Result<(), Failure> {
+    pub(super) fn install(&mut self, has_new_certificate: bool) -> Result<(), Failure> {
+        if self.address.host.is_some() && !has_new_certificate {
+            self.certify()?;
+        }
+        self.progress.is_moving = true;
+        self.save()?;
+
         let address = &self.address;
         let node_settings = self.node_settings();
         let certificate = certificate_file(self.progress.node);
         let mut names = vec!["network.key", display_name::FILE, GENESIS_FILE];
 
         if let Some([api, p2p]) = address.published() {
-            if !has_new_certificate {
-                self.certify()?;
-            }
             names.push(&certificate);
             let stated = NodeAddress::new(self.progress.node, Some(api), Some(p2p));
             roster::state_address(&self.node, &stated)

@@ -144,8 +144,8 @@ impl Setup<'_> {
     /// Gives the office new keys, with a new passphrase.
     pub(super) fn replace_keys(&mut self, recovery_key: &Path) -> Result<(), Failure> {
         // Until then, no key can sign a certificate for another address.
-        let installed = self.progress.installed.clone();
-        self.address = installed.unwrap_or_else(|| self.address.closed());
+        let ready = self.progress.ready_address().cloned();
+        self.address = ready.unwrap_or_else(|| self.address.closed());
         let node = self.start(false, false)?;
 
         let replaced = self.replace_on_running_node(recovery_key);
