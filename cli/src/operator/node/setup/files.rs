@@ -117,13 +117,20 @@ impl Setup<'_> {
                 .map_err(|error| Failure::file("write", &self.node, &error))?;
         }
 
+        let had_certificate = self.node.join(&certificate).exists();
         let files = read_files(&self.office, &names)?;
         directory::install(&files, self.node_args(), &node_settings)?;
-        allow_http(&self.node.join(CONFIG_FILE), address.host.is_none())?;
-        if address.host.is_none() {
-            folder::remove(&self.node.join(certificate))?;
+
+        let config = self.node.join(CONFIG_FILE);
+        let was_open = (self.progress.installed.as_ref()).is_some_and(|it| it.host.is_some());
+        match address.host {
+            Some(_) if !had_certificate => allow_http(&config, false),
+            None if had_certificate || was_open => {
+                allow_http(&config, true)?;
+                folder::remove(&self.node.join(certificate))
+            }
+            _ => Ok(()),
         }
-        Ok(())
     }
 
     fn certify(&self) -> Result<(), Failure> {
