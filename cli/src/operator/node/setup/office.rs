@@ -89,23 +89,25 @@ impl Setup<'_> {
         self.save().map(|()| Some(invitation.url))
     }
 
-    /// Setup's last invitation, if no browser has taken it. A node keeps only a few open ones.
+    /// Setup's last invitation, if no browser has taken it. A node keeps only a few open ones, so
+    /// it is canceled if it is for an earlier address.
     fn open_invitation(&self, client: &Client) -> Result<Option<Invitation>, Failure> {
-        let last = self.progress.invitation.as_ref();
-        let Some((id, _)) = last.filter(|(_, url)| *url == self.address.url()) else {
+        let Some((id, url)) = &self.progress.invitation else {
             return Ok(None);
         };
+        let Some(last) = unused(client)?.find(|invitation| invitation.id == *id) else {
+            return Ok(None);
+        };
+        if *url != self.address.url() {
+            client.cancel_invitation(id)?;
+            return Ok(None);
+        }
 
         let needed_until = client
             .status()?
             .park_time_ms
             .plus_millis(INVITATION_LEFT_MIN_MS);
-        let mut listed = client.invitations()?.invitations.into_iter();
-        Ok(listed.find(|invitation| {
-            invitation.id == *id
-                && invitation.request.is_none()
-                && invitation.expires_ms > needed_until
-        }))
+        Ok((last.expires_ms > needed_until).then_some(last))
     }
 
     /// Invites the tenants whose phones have lost their access. A browser keeps its key for one
@@ -122,11 +124,16 @@ impl Setup<'_> {
             return Ok(Vec::new());
         }
 
+        let earlier = Vec::from_iter(unused(client)?);
         let mut invitations = Vec::new();
         for tenant in client.registry()?.participants {
             if self.uninvited.contains(&tenant.id) {
+                let new = client.invite(Some(tenant.id), None)?;
+                for old in earlier.iter().filter(|old| is_superseded(old, &new)) {
+                    client.cancel_invitation(&old.id)?;
+                }
                 invitations.push(TenantInvitation {
-                    url: client.invite(Some(tenant.id), None)?.url,
+                    url: new.url,
                     name: tenant.name,
                 });
             }
@@ -239,6 +246,18 @@ pub(super) fn confirmation_hint() -> String {
         "To confirm the browser, run: wattle invite {} --code CODE",
         "--office"
     )
+}
+
+/// The invitations that no browser has taken.
+fn unused(client: &Client) -> Result<impl Iterator<Item = Invitation>, Failure> {
+    let listed = client.invitations()?.invitations.into_iter();
+    Ok(listed.filter(|invitation| invitation.request.is_none()))
+}
+
+/// Whether `old` invites the same holder to another address.
+fn is_superseded(old: &Invitation, new: &Invitation) -> bool {
+    let [old_address, new_address] = [old, new].map(|it| it.url.split("/join/").next());
+    old.participant == new.participant && old_address != new_address
 }
 
 pub(super) fn report(result: Result<(), Failure>) {
