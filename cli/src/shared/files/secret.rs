@@ -177,10 +177,13 @@ pub(crate) fn new_passphrase(
     };
     let first = ask(settings, &tr!("New passphrase: ")).ok_or_else(missing)?;
     if first.is_empty() {
-        return Err(Failure::usage(
-            tr!("the passphrase is empty, so no key was created"),
-            tr!("enter a passphrase, or specify --no-passphrase"),
-        ));
+        let remedy = if settings.questions_short_passphrase {
+            tr!("enter a passphrase")
+        } else {
+            tr!("enter a passphrase, or specify --no-passphrase")
+        };
+        let what = tr!("the passphrase is empty, so no key was created");
+        return Err(Failure::usage(what, remedy));
     }
     let question = format!("{doubt} {}", tr!("Use it anyway?"));
     let consent = || question::ask_yes_no(settings, &question);

@@ -154,6 +154,6 @@ fn check_name(name: &str) -> Result<(), Failure> {
             "invalid host name or IP address {name}",
             name = format!("{name:?}")
         ),
-        tr!("omit https:// and the port, as in --api-name node-1.example"),
+        tr!("omit https:// and the port, as in node-1.example"),
     ))
 }
