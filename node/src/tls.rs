@@ -386,7 +386,9 @@ fn read(
     let text = keyfile::read_pem(key, passphrase)?;
     let secret = PrivateKeyDer::from_pem_slice(text.as_bytes());
     let secret = secret.map_err(|error| pair(error.to_string()))?;
-    let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    #[expect(deprecated, reason = "decision 0031 keeps ring")]
+    let provider = Arc::new(ring::default_provider());
+    let config = ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .map_err(|error| pair(error.to_string()))?
         .with_no_client_auth()

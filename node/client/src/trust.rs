@@ -153,9 +153,11 @@ impl Trust {
             Kind::Only(certificates) => RootCerts::Specific(Arc::clone(certificates)),
             Kind::Anyone => RootCerts::Specific(Arc::default()),
         };
+        #[expect(deprecated, reason = "decision 0031 keeps ring")]
+        let provider = rustls::crypto::ring::default_provider();
         TlsConfig::builder()
             .provider(TlsProvider::Rustls)
-            .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
+            .unversioned_rustls_crypto_provider(Arc::new(provider))
             .root_certs(roots)
             .disable_verification(matches!(self.0, Kind::Anyone))
             .build()

@@ -48,7 +48,9 @@ fn browser_accepts(park: &Park, node: &Node) -> bool {
     roots
         .add(CertificateDer::from_pem_file(park.path("public-ca.crt")).unwrap())
         .unwrap();
-    let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
+    #[expect(deprecated, reason = "decision 0031 keeps ring")]
+    let provider = Arc::new(ring::default_provider());
+    let config = ClientConfig::builder_with_provider(provider);
     let config = config.with_safe_default_protocol_versions().unwrap();
     let mut config = config.with_root_certificates(roots).with_no_client_auth();
     config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];

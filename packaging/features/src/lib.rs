@@ -6,3 +6,6 @@
 //!
 //! # What this package does not do
 //! It has no code and nothing depends on it, so it does not affect packages built with `-p`.
+
+// Cargo warns of a dependency that no source names.
+use {ahash as _, idna as _, num_traits as _, regex as _, tokio as _, url as _, zerocopy as _};

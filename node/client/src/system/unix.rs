@@ -3,7 +3,6 @@
 use std::ffi::OsString;
 use std::fs::{self, DirBuilder, File, Metadata};
 use std::io::{self, ErrorKind};
-use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _, lchown};
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt as _;
@@ -218,7 +217,7 @@ pub fn terminate(process: u32) -> io::Result<()> {
 /// Discards what was typed at the terminal and not read yet, so that it answers no later question.
 pub fn discard_typed_input() {
     // This fails only without a terminal.
-    let _ = tcflush(io::stdin().as_raw_fd(), FlushArg::TCIFLUSH);
+    let _ = tcflush(io::stdin(), FlushArg::TCIFLUSH);
 }
 
 pub(crate) fn connect_local(socket: &Path, timeout: Duration) -> io::Result<UnixStream> {

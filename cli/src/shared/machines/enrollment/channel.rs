@@ -34,6 +34,7 @@ impl<T: Read + Write> Stream for T {}
 /// The TLS stream, and its socket.
 pub(crate) struct Channel(BufReader<Box<dyn Stream>>, TcpStream);
 
+#[expect(deprecated, reason = "decision 0031 keeps ring")]
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(crypto::ring::default_provider())
 }

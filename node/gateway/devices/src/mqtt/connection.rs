@@ -180,7 +180,9 @@ fn connector(ca_file: Option<&str>) -> Result<TlsConnector, Box<dyn Error>> {
     if roots.is_empty() {
         return Err(tr!("no CA certificate was found").into());
     }
-    let config = ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()))
+    #[expect(deprecated, reason = "decision 0031 keeps ring")]
+    let provider = Arc::new(crypto::ring::default_provider());
+    let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()?
         .with_root_certificates(roots)
         .with_no_client_auth();
