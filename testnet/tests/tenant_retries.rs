@@ -51,7 +51,7 @@ fn relay(mut client: TcpStream, node: &str, loss: Loss, left: &AtomicUsize) -> i
 
     let mut buffer = [0; 8192];
     while let length @ 1.. = client.read(&mut buffer)? {
-        let take = || left.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |n| n.checked_sub(1));
+        let take = || left.try_update(Ordering::SeqCst, Ordering::SeqCst, |n| n.checked_sub(1));
         if buffer.starts_with(b"POST /v1/events") && take().is_ok() {
             if loss == Loss::Request {
                 break;

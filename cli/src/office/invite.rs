@@ -299,7 +299,7 @@ fn grant(
             set_note_limit(&mut terms.limits, &defaults(prices, now).limits, args);
         }
         let note_limit =
-            Some(terms.limits.event_amount).filter(|_| args.office && *role == Role::Registrar);
+            (args.office && *role == Role::Registrar).then_some(terms.limits.event_amount);
         let until = minute_text(terms.expires, park.offset());
         let grant = BrowserGrant {
             key: request.key,

@@ -182,7 +182,7 @@ impl<'a> Verdict<'a> {
     /// Lets each overcharged tenant lead to its bills. A cut does not have them.
     #[must_use]
     pub fn with_bills(mut self, access: BillAccess) -> Verdict<'a> {
-        self.bills = Some(access).filter(|_| self.from == 0);
+        self.bills = (self.from == 0).then_some(access);
         self
     }
 

@@ -117,9 +117,10 @@ fn member(directory: &mut impl Read) -> Result<(Vec<u8>, Member), ArchiveError> 
     let name = bytes(directory, number(&header[28..30]))?;
     let extra = bytes(directory, number(&header[30..32]))?;
     let _comment = bytes(directory, number(&header[32..34]))?;
-    let mut wide = zip64_field(&extra).unwrap_or_default().chunks_exact(8);
+    let (wide, _) = zip64_field(&extra).unwrap_or_default().as_chunks::<8>();
+    let mut wide = wide.iter().map(|bytes| number(bytes));
     let mut value = |field| match number(field) {
-        0xffff_ffff => wide.next().map(number).ok_or(ArchiveError::Damaged),
+        0xffff_ffff => wide.next().ok_or(ArchiveError::Damaged),
         narrow => Ok(narrow),
     };
     let member = Member {

@@ -6,6 +6,7 @@ use super::kept::{self, EventCallback, STREAM_PROTOCOL};
 use super::outbound::Outbound;
 use super::reach::{Cause, ConnectionChurn, DisconnectLogging, NoConnection};
 use super::{FRAME_TIMEOUT, NetworkError, NetworkEvent};
+use behaviour::{Behaviour, BehaviourEvent};
 use futures::StreamExt as _;
 use libp2p::connection_limits::{self, ConnectionLimits};
 use libp2p::core::upgrade::Version;
@@ -53,13 +54,21 @@ const HIGHER_ID_WAITS: Duration = Duration::from_secs(1);
 const UNKNOWN_PAUSE_MIN: Duration = Duration::from_secs(15);
 const UNKNOWN_PAUSE_MAX: Duration = Duration::from_secs(60);
 
-#[derive(NetworkBehaviour)]
-struct Behaviour {
-    limits: connection_limits::Behaviour,
-    frames: request_response::Behaviour<FrameCodec>,
-    streams: libp2p_stream::Behaviour,
-    calls: calls::Behaviour,
-    gossip: calls::Behaviour,
+#[expect(
+    unreachable_code,
+    reason = "the derive forwards events that `limits` never has"
+)]
+mod behaviour {
+    use super::{FrameCodec, NetworkBehaviour, calls, connection_limits, request_response};
+
+    #[derive(NetworkBehaviour)]
+    pub(super) struct Behaviour {
+        pub(super) limits: connection_limits::Behaviour,
+        pub(super) frames: request_response::Behaviour<FrameCodec>,
+        pub(super) streams: libp2p_stream::Behaviour,
+        pub(super) calls: calls::Behaviour,
+        pub(super) gossip: calls::Behaviour,
+    }
 }
 
 /// How a connected peer gets its messages.

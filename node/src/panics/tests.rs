@@ -79,7 +79,7 @@ impl TrippedPark {
     fn start() -> TrippedPark {
         if let Some(config) = &*CONFIG {
             let arguments = ["wattled", "run", "--config", config.to_str().unwrap()];
-            crate::daemon::main("test", arguments.map(Into::into));
+            let _ = crate::daemon::main("test", arguments.map(Into::into));
             std::process::exit(0);
         }
 

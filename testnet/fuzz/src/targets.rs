@@ -176,10 +176,8 @@ fn device_profile(bytes: &[u8]) {
     let Ok(profile) = Profile::parse(text) else {
         return;
     };
-    let words: Vec<u16> = answer
-        .chunks_exact(2)
-        .map(|pair| u16::from_be_bytes([pair[0], pair[1]]))
-        .collect();
+    let (pairs, _) = answer.as_chunks();
+    let words: Vec<u16> = pairs.iter().copied().map(u16::from_be_bytes).collect();
     if let Ok(snapshot) = profile.snapshot(&[(0, &words)]) {
         let mut registers = snapshot.registers.iter();
         assert!(

@@ -291,7 +291,7 @@ impl Setup<'_> {
             tr!("The service has failed, so its installation is undone.")
         );
         if let Err(undoing) = self.undo_units(&earlier) {
-            failure.report();
+            failure.print();
             return Err(undoing);
         }
         let node = self.start(has_new_certificate, false)?;
@@ -487,8 +487,8 @@ fn unlock_file(settings: &Settings, path: &Path) -> Result<SigningKey, Failure> 
     for _ in 0..retries {
         match read() {
             Ok(key) => return Ok(key),
-            Err(failure) => failure.report(),
-        };
+            Err(failure) => failure.print(),
+        }
     }
 
     read().inspect_err(|_| {

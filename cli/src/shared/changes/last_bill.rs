@@ -31,7 +31,7 @@ pub(crate) fn offer(settings: &Settings) {
     if question::is_possible(settings)
         && let Err(failure) = ask_and_sign(settings)
     {
-        failure.report();
+        failure.print();
     }
 }
 

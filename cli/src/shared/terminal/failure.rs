@@ -135,9 +135,14 @@ impl Failure {
         self
     }
 
-    /// Prints the whole chain, once, and chooses the exit code.
-    pub(crate) fn report(&self) -> ExitCode {
+    /// Prints the whole chain, once.
+    pub(crate) fn print(&self) {
         let _ = write!(io::stderr(), "{}", for_stderr(self.to_string()));
+    }
+
+    /// Prints it, and chooses the exit code.
+    pub(crate) fn report(&self) -> ExitCode {
+        self.print();
         match self {
             Failure::BrokenPipe => ExitCode::SUCCESS,
             Failure::Explained(exit) => ExitCode::from(*exit as u8),

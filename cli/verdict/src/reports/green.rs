@@ -516,7 +516,7 @@ fn figures(trace: &GreenTrace, curtailed: Option<i128>, year: u32) -> Vec<Figure
         Figure::new(
             "greatest_exchange",
             year,
-            Some(park.exchange_w).filter(|_| !is_unread(trace)),
+            (!is_unread(trace)).then_some(park.exchange_w),
         )
         .limited_to(trace.connected_w),
     ];

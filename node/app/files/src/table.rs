@@ -156,7 +156,7 @@ fn separator(text: &str) -> u8 {
     };
     let padded = lines.iter().filter(|line| !has_separating_tab(line));
     let is_padding = padded.count() * 2 > lines.len();
-    let clear = [b'\t', b';', b'|', b','].into_iter();
+    let clear = (*b"\t;|,").into_iter();
     let clear = clear.skip(usize::from(is_padding));
     clear
         .clone()

@@ -189,7 +189,7 @@ fn agreement(statuses: &[Status], audit: &Audit) -> String {
     format!(
         "{} nodes agree on checkpoint {} ({} entries) and state root {}",
         statuses.len(),
-        &audit.root,
+        audit.root,
         audit.entries,
         state_root,
     )

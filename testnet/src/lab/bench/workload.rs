@@ -161,7 +161,7 @@ impl Workload {
                 operations,
             });
         }
-        let records = bytes[HEADER..].chunks_exact(RECORD).enumerate();
+        let records = bytes[HEADER..].as_chunks::<RECORD>().0.iter().enumerate();
         Ok(Workload {
             prefill: prefill as usize,
             operations: records

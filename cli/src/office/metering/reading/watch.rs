@@ -100,7 +100,7 @@ pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> 
                 FileOutcome::Outage(failure) if args.once => return Err(failure),
                 FileOutcome::Outage(failure) => {
                     // Log the outage, so that the delay is explained.
-                    let _ = failure.report();
+                    failure.print();
                     thread::sleep(OUTAGE);
                     break;
                 }

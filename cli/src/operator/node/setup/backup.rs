@@ -165,7 +165,7 @@ impl Setup<'_> {
                 summary.is_current = true;
                 summary.unencrypted_keys = unencrypted_keys;
             }
-            Err(failure) => drop(failure.with_subject(&tr!("the backup has failed")).report()),
+            Err(failure) => failure.with_subject(&tr!("the backup has failed")).print(),
         }
         Some(summary)
     }

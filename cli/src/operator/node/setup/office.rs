@@ -262,7 +262,7 @@ fn is_superseded(old: &Invitation, new: &Invitation) -> bool {
 
 pub(super) fn report(result: Result<(), Failure>) {
     if let Err(failure) = result {
-        failure.report();
+        failure.print();
     }
 }
 

@@ -72,7 +72,7 @@ impl Setup<'_> {
         let failure = self.refusal(backup, newer.is_some());
         match backup.filter(|it| it.is_present() && question::is_possible(self.given)) {
             Some(backup) => {
-                failure.report();
+                failure.print();
                 restore::run(&backup.path, args, Some(self), self.given)
             }
             None => Err(failure),

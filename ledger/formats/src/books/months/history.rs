@@ -126,7 +126,7 @@ impl Books {
                 | Action::Deposit { .. }
                 | Action::ReversePayment { .. }
         );
-        history.author = Some(author).filter(|_| causes_listed_fact);
+        history.author = causes_listed_fact.then_some(author);
 
         let name = action
             .backdated()

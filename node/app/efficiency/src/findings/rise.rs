@@ -55,8 +55,9 @@ pub(crate) fn extract(
             (kwh, cny) = (kwh + added, cny + added * day.prices[hour]);
         }
     }
-    let weeks = after
-        .chunks_exact(7)
+    let (weeks, _) = after.as_chunks::<7>();
+    let weeks = weeks
+        .iter()
         .zip(measured.chunks(7))
         .map(|(days, measured)| {
             (

@@ -79,12 +79,11 @@ impl Header {
             continues(row) && !row.cells.iter().any(|it| it.contains([':', '：', '年']))
         };
         let data = main + 1 + below.take_while(|it| continues(it)).count();
-        Some(Header {
+        rows[data..].iter().any(has_number).then(|| Header {
             top: main - above.take_while(is_heading).count(),
             main,
             data,
         })
-        .filter(|_| rows[data..].iter().any(has_number))
     }
 
     pub(super) fn line(&self, rows: &[Row]) -> u64 {

@@ -260,5 +260,5 @@ fn kind_doubt(offer: &Offer, park: Park<'_>) -> Result<Option<Doubt>, Refusal> {
 
     let text = tr!("{}. That is right only for the plant's own meter.", what);
     let doubt = Doubt::blocking_doubt(DoubtCode::OtherDevice, text).of_meter(offer.id());
-    Ok(Some(doubt).filter(|_| offer.case != Case::Unchanged))
+    Ok((offer.case != Case::Unchanged).then_some(doubt))
 }

@@ -103,7 +103,7 @@ impl LeaseChange {
             lease.demand_price = lease.demand_price.filter(|price| *price > 0);
             lease.loss_bp = lease.loss_bp.filter(|loss| *loss > 0);
         }
-        let included = Some(0).filter(|_| has_own_price && !leaves);
+        let included = (has_own_price && !leaves).then_some(0);
         if self.cleared.demand_price {
             lease.demand_price = included.map(i64::from);
         }

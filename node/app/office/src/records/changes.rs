@@ -212,7 +212,7 @@ impl ChangeLog {
         let signing = self.event.filter(|it| it.role == Role::Clerk)?;
 
         let mut change = BrowserChange::new(signing.entry, signing.key, field);
-        change.from = Some(from).filter(|_| !matches!(subject, Subject::Participant(_)));
+        change.from = (!matches!(subject, Subject::Participant(_))).then_some(from);
         change.old = old;
         change.new = new;
         if let Subject::Meter(meter) = subject {

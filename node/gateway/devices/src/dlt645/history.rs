@@ -168,9 +168,8 @@ fn month_start(at: i64, zone_s: i64) -> i64 {
 
 /// Consecutive energies in watt-hours, up to the first invalid one.
 fn energies(bytes: &[u8]) -> Vec<i64> {
-    let values = bytes
-        .chunks_exact(4)
-        .map_while(|value| data::digits(value).ok());
+    let (values, _) = bytes.as_chunks::<4>();
+    let values = values.iter().map_while(|value| data::digits(value).ok());
     values.map(|value| value * STEP_WH).collect()
 }
 

@@ -184,9 +184,8 @@ impl RegisterBank {
     fn write_text(&mut self, first: u16, count: u16, text: &str) {
         let mut bytes = text.as_bytes().to_vec();
         bytes.resize(usize::from(count) * 2, 0);
-        let words = bytes
-            .chunks_exact(2)
-            .map(|pair| u16::from_be_bytes([pair[0], pair[1]]));
+        let (pairs, _) = bytes.as_chunks();
+        let words = pairs.iter().copied().map(u16::from_be_bytes);
         self.write(first, &words.collect::<Vec<u16>>());
     }
 

@@ -76,10 +76,11 @@ fn modules(words: &[u16], reads_pv_input: bool, snapshot: &mut Snapshot) {
         _ => Direction::Generation,
     };
     let sum = |direction, value: &dyn Fn(&[u16]) -> Option<i64>| {
-        let modules = words[10..]
-            .chunks_exact(20)
-            .filter(|module| role(module) == direction);
+        let (modules, _) = words[10..].as_chunks::<20>();
         modules
+            .iter()
+            .map(<[u16; 20]>::as_slice)
+            .filter(|module| role(module) == direction)
             .map(value)
             .reduce(|one, other| one?.checked_add(other?))
             .flatten()

@@ -140,8 +140,8 @@ pub(super) async fn task(context: OfficeContext) -> Page {
         .page(|context| {
             // A list comes from an upload, and prices have a page of their own.
             let name = context.fields.get("form").unwrap_or("tenant");
-            let fields = Some(context.fields.clone().with("form", name))
-                .filter(|_| !["list", "prices"].contains(&name))?;
+            let fields = (!["list", "prices"].contains(&name))
+                .then(|| context.fields.clone().with("form", name))?;
             Some(render(
                 &context.task(&fields, context.records())?,
                 &fields,

@@ -375,7 +375,7 @@ impl Task<'_> {
         form: &Form,
     ) -> Result<Plan, String> {
         let mut start = Start::new(from, self.park.next_open());
-        start.reason = Some(reason(form)?).filter(|_| self.park.allows_backdating());
+        start.reason = self.park.allows_backdating().then_some(reason(form)?);
         start.stated_reason = form.optional("reason", text)?;
         start.changes_from = form.optional("since", |it| self.park.interval(it))?;
         start.replace = replace;

@@ -241,9 +241,10 @@ impl<'a> Clerk<'a> {
             };
             let silences = self.life.silences(place);
             let asset = asset(place);
-            for at in *uploaded + 1..=until {
+            let displays = self.displays[&place].iter().enumerate();
+            for (at, display) in displays.take(until + 1).skip(*uploaded + 1) {
                 if !silences.iter().any(|silence| silence.contains(&at)) {
-                    let total = kwh(self.displays[&place][at].total_wh());
+                    let total = kwh(display.total_wh());
                     writeln!(file, "{asset},{},{total:.3}", time(at)).unwrap();
                 }
             }

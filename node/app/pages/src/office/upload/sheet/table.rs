@@ -76,7 +76,7 @@ fn role_menu(index: usize, column: &SheetColumn) -> Markup {
     let option = |role: SheetRole| {
         let word = format!("column:#{}={}", index + 1, role.word());
         let is_proposed = column.proposed == Some(role);
-        let lasting = Some(&word).filter(|_| !is_proposed || role != SheetRole::Ignore);
+        let lasting = (!is_proposed || role != SheetRole::Ignore).then_some(&word);
         html! { option value=(if is_proposed { "" } else { &word }) data-lasting=[lasting]
         selected[column.role == Some(role)] { (role.label()) } }
     };
