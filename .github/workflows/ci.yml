@@ -19,7 +19,7 @@ jobs:
     # The scripts install Debian packages, and create network namespaces and mounts.
     container:
       # A newer Clippy may reject unchanged code.
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       options: --privileged
     env:
       # GitHub's default belongs to another user, and Firefox then refuses to run as root.
@@ -32,7 +32,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v3
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: rustup component add clippy rustfmt
@@ -49,5 +49,5 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
-      - run: rustup toolchain install 1.95.0 --profile minimal
-      - run: cargo +1.95.0 run --locked -- demo
+      - run: rustup toolchain install 1.100.1 --profile minimal
+      - run: cargo +1.100.1 run --locked -- demo
