@@ -9,7 +9,7 @@ use std::sync::Arc;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde::Deserialize;
 use ureq::http::Uri;
-use wattle_client::{Trust, given};
+use wattle_client::{Proxy, Trust, given};
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::saved_text;
 use wattle_reports::alerts::{Alert, Kind};
@@ -185,7 +185,7 @@ impl RawWebhook {
             .ok_or(INVALID)?;
         let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
         let is_local = host == "localhost" || address.is_ok_and(|it| it.is_loopback());
-        let proxy = self.proxy.as_deref().map(ureq::Proxy::new).transpose();
+        let proxy = self.proxy.as_deref().map(Proxy::tunnel).transpose();
         let config = ureq::Agent::config_builder()
             .http_status_as_error(false)
             .max_redirects(0)
