@@ -241,8 +241,8 @@ impl<'a> Clerk<'a> {
             };
             let silences = self.life.silences(place);
             let asset = asset(place);
-            let displays = self.displays[&place].iter().enumerate();
-            for (at, display) in displays.take(until + 1).skip(*uploaded + 1) {
+            let displays = self.displays[&place][..=until].iter().enumerate();
+            for (at, display) in displays.skip(*uploaded + 1) {
                 if !silences.iter().any(|silence| silence.contains(&at)) {
                     let total = kwh(display.total_wh());
                     writeln!(file, "{asset},{},{total:.3}", time(at)).unwrap();
