@@ -105,6 +105,16 @@ impl UtilityLines {
         }
     }
 
+    /// The lines of a month that has only a demand line.
+    pub fn of_demand_line(line: &DemandLine) -> UtilityLines {
+        UtilityLines {
+            energies: line.bands,
+            windows: line.windows.clone(),
+            basic: Some(BasicCharge::demand(line.watts, line.price)),
+            ..UtilityLines::new(line.month)
+        }
+    }
+
     /// Whether readers accept it.
     pub fn is_valid(&self) -> bool {
         let basic = self.basic.map(|charge| charge.price);

@@ -47,6 +47,14 @@ impl Books {
             let month = lines.month;
             let is_late =
                 self.utility.frozen.contains_key(&month) || self.closes.contains_key(&month);
+            // A demand line that stood alone is what the month was approved with.
+            if is_late
+                && self.utility_lines(month).is_none()
+                && let Some(earlier) = self.demand_line(month).map(UtilityLines::of_demand_line)
+            {
+                self.utility.frozen.insert(month, Some(earlier.clone()));
+                self.utility.latest.insert(month, earlier);
+            }
             if is_late && self.utility_lines(month) != Some(&lines) {
                 self.utility.freeze(month);
                 let demand = lines.demand_line();
@@ -57,6 +65,37 @@ impl Books {
                 });
             }
             self.utility.latest.insert(month, lines);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::keys::PublicKey;
+    use crate::record::DemandLine;
+    use wattle_market::units::WattHours;
+
+    #[test]
+    fn late_lines_keep_the_band_totals_of_a_demand_line_that_stood_alone() {
+        let month = LocalMonth(12 * 57);
+        let totals = Some([0, 7_650_000, 0, 4_590_000, 0].map(WattHours));
+        let mut line = DemandLine::new(month, 60_000, Price(40_000_000));
+        line.bands = totals;
+
+        let same = UtilityLines::of_demand_line(&line);
+        let mut extended = same.clone();
+        extended.has_no_export = true;
+        for (lines, changes) in [(same, 0), (extended, 1)] {
+            let mut books = Books::default();
+            let office = PublicKey([0; 32]);
+            books.read_action(office, &line.action());
+            books.utility.freeze(month);
+
+            books.read_action(office, &lines.action());
+            books.read_action(office, &line.action());
+            assert_eq!(books.band_totals(month).unwrap().bands, totals);
+            assert_eq!(books.history.listed.len(), changes);
         }
     }
 }

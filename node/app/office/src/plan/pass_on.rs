@@ -141,7 +141,8 @@ pub(crate) fn follow_up(
     let recorded = utility_lines::recorded(month, park);
     let mut lines = request.lines.clone().unwrap_or_else(|| recorded.clone());
     lines.has_no_export &= request.lines.is_some() || request.bill.exported.0 == 0;
-    if lines.energies.is_some() {
+    // Once the month is approved, the adjustments only serve to check the prices.
+    if lines.energies.is_some() && (is_open || lines.has_prices()) {
         lines.adjustments = Money(items.power_factor.0.saturating_add(items.overrun.0));
     }
     lines.surcharge = recorded.surcharge;

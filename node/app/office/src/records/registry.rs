@@ -1,5 +1,7 @@
 //! The registry that clients see, read from a ledger's state.
 
+use std::collections::BTreeMap;
+
 use wattle_client::api::{
     Extent, InstalledMeter, PriceBounds, RegisteredBilling, RegisteredCapacityPrices,
     RegisteredContract, RegisteredGridTerms, RegisteredMonthTerms, RegisteredNode, RegisteredPoint,
@@ -10,7 +12,7 @@ use wattle_formats::edition::READING_PERIODS;
 use wattle_formats::lease::NO_END;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::nodes::NodeRecord;
-use wattle_formats::record::Record;
+use wattle_formats::record::{DemandLine, Record, UtilityLines};
 use wattle_formats::registration::{MeterId, Point, RuleSet, TariffId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::tariff::Tariff;
@@ -138,8 +140,31 @@ pub fn registry_of<'a>(
         let factors = factors.map(|(from, it)| (*from, it.milligrams_per_kwh));
         served.capacity.get_or_insert_default().factors = factors.collect();
     }
-    records.for_each(|record| served.add_record(record));
+    let mut demand_lines = BTreeMap::new();
+    for record in records {
+        served.add_record(record);
+        demand_lines.extend(record.demand_line().map(|line| (line.month, line)));
+    }
+    for line in demand_lines.values() {
+        add_demand_line(line, &mut served);
+    }
     served
+}
+
+/// Lists a demand line as the lines of its bill, unless the month has those.
+fn add_demand_line(line: &DemandLine, registry: &mut Registry) {
+    let all = &mut registry.capacity.get_or_insert_default().utility_lines;
+    let Err(place) = all.binary_search_by_key(&line.month, |lines| lines.month) else {
+        return;
+    };
+
+    // The office's choices last until a later bill changes them.
+    let mut lines = UtilityLines::of_demand_line(line);
+    if let Some(earlier) = all[..place].last() {
+        lines.surcharge = earlier.surcharge;
+        lines.bills_remainder = earlier.bills_remainder;
+    }
+    all.insert(place, lines);
 }
 
 /// The spot terms, or `None` if none were ever signed.

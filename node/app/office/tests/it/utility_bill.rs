@@ -10,12 +10,14 @@ mod hours;
 use wattle_formats::billing::UtilityBill;
 use wattle_formats::books::{CheckCode, OverchargeAnswer, OverchargeObstacle};
 use wattle_formats::edition::EDITIONS;
-use wattle_formats::record::{BasicCharge, UtilityLines};
+use wattle_formats::event::Action;
+use wattle_formats::record::{BasicCharge, DemandLine, UtilityLines};
 use wattle_market::units::WattHours;
 use wattle_office::Records as _;
 use wattle_office::plan::utility_bill::UtilityBillRequest;
 use wattle_office::plan::{DoubtCode, pass_on};
 use wattle_office::review::Reviewed;
+use wattle_office::{entry, values};
 use wattle_reports::overcharge::PeriodExcess;
 
 use super::bills::two_band_prices;
@@ -366,6 +368,55 @@ fn record_after_the_approval_changes_no_shared_losses_and_is_listed() {
     office.enter("form=reading&meter=4&at=2026-11-01T00:00&register=610&reason=misread");
     assert_eq!(office.bills("2026-10")[0], "mill 6,741.00");
     assert_eq!(office.desk().unsettled(), []);
+}
+
+#[test]
+fn demand_line_that_stood_alone_is_no_change_when_it_is_entered_with_its_bill() {
+    let mut office = park("");
+    office.enter_utility_bill("2026-10", "imported=12240&purchases=10126.50");
+    let mut line = DemandLine::new(month("2026-10"), 60_000, price("40"));
+    line.bands = Some([0, 7_650_000, 0, 4_590_000, 0].map(WattHours));
+    let windows = ["peak=08:00-20:00", "valley=00:00-24:00"];
+    line.windows = windows.map(|text| values::window(text).unwrap()).to_vec();
+    office.submit(line.action());
+    office.close("2026-10");
+
+    // These are the demand lines that `treasurer bill record --replace` would sign.
+    let entered = |fields: &[(&str, &str)]| {
+        office.at_counter(|park, records| {
+            let status = records.billing().unwrap();
+            let bill = records.closed_months().remove(0).bill.unwrap();
+            let mut request = UtilityBillRequest::new(line.month, bill);
+            request.reason = Some("again".to_owned());
+            let given = fields
+                .iter()
+                .map(|&(name, text)| (name.into(), text.into()));
+            entry::utility_bill::fill(&mut request, &given.collect(), park).unwrap();
+
+            let planned = pass_on::enter(&request, &status, park, records).unwrap();
+            let lines = planned.plan.actions.into_iter().map(|action| match action {
+                Action::Record(record) => record.demand_line(),
+                _ => None,
+            });
+            Vec::from_iter(lines.flatten())
+        })
+    };
+    let same = [
+        ("demand", "60"),
+        ("basic_price", "40"),
+        ("peak_kwh", "7650"),
+        ("valley_kwh", "4590"),
+        ("hours", "valley 20:00-8:00, peak 8:00-20:00"),
+    ];
+    assert_eq!(entered(&same), []);
+    assert_eq!(entered(&same[..2]), []);
+
+    let [changed] = &entered(&[("demand", "70")])[..] else {
+        panic!("another demand must be recorded");
+    };
+    assert_eq!(changed.watts, 70_000);
+    assert_eq!(changed.bands, line.bands);
+    assert_eq!(changed.windows, line.windows);
 }
 
 #[test]

@@ -118,7 +118,16 @@ pub(super) fn of(form: &Form, month: LocalMonth, park: Park<'_>) -> Result<Utili
         };
         let has_bands = (0..BANDS).any(|band| band != usize::from(FLAT_BAND) && is_used(band));
 
-        match typed.or_else(|| utility_lines::proposed_hours(month, park)) {
+        // The same hours can be stored as other windows, which would then count as a change.
+        let recorded = utility_lines::recorded(month, park);
+        let proposed = utility_lines::proposed_hours(month, park);
+        let keeps_windows = recorded.energies.is_some()
+            && !recorded.has_prices()
+            && !lines.has_prices()
+            && (typed.is_none() || typed == proposed);
+
+        match typed.or(proposed) {
+            _ if keeps_windows => lines.windows = recorded.windows,
             Some(hours) => utility_lines::set_hours(&mut lines, &hours, park),
             None if has_bands => {
                 return Err(tr!(
