@@ -164,9 +164,6 @@ pub enum FallbackReason {
     /// The program was not solved at all.
     #[error("{}", tr!("optimization failed, so the battery follows a time-of-use schedule"))]
     Unsolved,
-    /// Reported only by version 0.3, which could defer to the timer for a month.
-    #[error("{}", tr!("optimization cannot be expected to beat the timer this month, so the battery follows the timer"))]
-    NoGain,
 }
 
 /// What to do in the next hours.

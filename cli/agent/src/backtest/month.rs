@@ -33,10 +33,6 @@ pub struct Month {
     pub gaps: u32,
     /// How many plans were made.
     pub plans: u32,
-    /// Always zero, because backtests do not run the linear program, whose failures this counted.
-    pub troubles: u32,
-    /// Always false. Version 0.3 could defer to the timer for a month.
-    pub followed_timer: bool,
     /// The results of simulated outages, if a critical load was given.
     pub outages: Option<Outages>,
     #[serde(skip)]
@@ -75,8 +71,6 @@ impl Month {
             cycles: 0.0,
             gaps: 0,
             plans: 0,
-            troubles: 0,
-            followed_timer: false,
             outages: None,
             sums: Sums {
                 held_first: held,

@@ -31,7 +31,8 @@ pub(super) struct Note {
     pub(super) sun: Option<Quantiles>,
     pub(super) buy: Price,
     pub(super) sell: Price,
-    /// Why the fallback rule was used, if it was.
+    /// Why the fallback rule was used, if it was. Stored journals can name further reasons.
+    #[serde(skip_deserializing)]
     pub(super) trouble: Option<FallbackReason>,
     /// What it ordered, if it may trade.
     #[serde(default, skip_serializing_if = "Option::is_none")]
