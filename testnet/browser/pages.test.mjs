@@ -100,7 +100,7 @@ test("a delegate key that version 0.1 stored in a browser still trades within li
   const page = await open();
   await signIn(page, "canteen");
   const mine = page.url();
-  assert.equal((await page.goto(`${mine}/browser`)).status(), 200);
+  assert.equal((await page.goto(`${mine}/devices`)).status(), 200);
   const { park, next_gate } = await (await page.request.get(`${url}/v1/status`)).json();
   const owner = createPublicKey(readFileSync(`${PARK}/keys/canteen.pem`)).export({ format: "jwk" });
   const prefix =

@@ -45,8 +45,7 @@ enum Command {
     /// Simulate random days and check all invariants
     Nightly(lab::NightlyArgs),
     /// Tamper with exports and check that the verifier detects every change
-    #[command(name = "tamper", alias = "doctor")]
-    Doctor(lab::DoctorArgs),
+    Tamper(lab::DoctorArgs),
     /// Verify an export offline and print its totals
     Audit(demo::AuditArgs),
     /// Simulate meters and inverters, with realistic faults, to test a gateway
@@ -88,7 +87,7 @@ pub fn main(version: &'static str) -> ExitCode {
         Command::Readings => demo::readings::run(),
         Command::Nightly(args) => lab::nightly::run(&args),
         Command::Scenario(args) => demo::scenario::run(&args),
-        Command::Doctor(args) => lab::doctor::run(&args),
+        Command::Tamper(args) => lab::doctor::run(&args),
         Command::Audit(args) => demo::audit::run(&args),
         Command::Devices(args) => demo::devices::run(&args),
         Command::Bench(args) => lab::bench::run(&args),

@@ -66,7 +66,6 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         own("/efficiency", get(efficiency::page)),
         own("/order", get(trade::order)),
         own("/events/{event}", get(trade::outcome)),
-        own("/browser", get(join::devices)),
         own("/devices", get(join::devices)),
         own("/trade", get(trade::page)),
         own("/trade/{form}", get(trade::review)),

@@ -73,7 +73,7 @@ fn visitor_sees_public_pages_and_login_adds_only_the_tenants_own_pages() {
     let style = get_page(&node, &format!("/pages/style.css{version}"), "");
     assert!(style.headers["cache-control"].contains("immutable"));
 
-    for path in ["/mine", "/participants/1", "/participants/1/browser"] {
+    for path in ["/mine", "/participants/1", "/participants/1/devices"] {
         let refused = get_page(&node, path, "");
         assert_eq!(refused.status, 401, "{path}");
         assert!(refused.text.contains("wattle login http"), "{path}");

@@ -105,7 +105,7 @@ pub(super) async fn office(
     }))
 }
 
-/// `GET /participants/{participant}/devices`, and its former address `…/browser`.
+/// `GET /participants/{participant}/devices`.
 pub(super) async fn devices(
     State(api): State<Api>,
     AuthenticatedReader(key, reader): AuthenticatedReader,
