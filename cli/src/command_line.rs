@@ -8,8 +8,6 @@ mod help;
 mod manual;
 #[cfg(test)]
 mod reference;
-#[cfg(test)]
-mod released;
 mod report_file;
 #[cfg(test)]
 mod translations;
@@ -193,7 +191,7 @@ pub(crate) enum Command {
     /// Create, show and rotate your key
     #[command(subcommand)]
     Key(KeyCommand),
-    /// Place, amend, cancel and list orders
+    /// Amend an open order
     #[command(subcommand)]
     Order(OrderCommand),
     /// Manage all-or-none block orders for the day-ahead auction
@@ -211,10 +209,10 @@ pub(crate) enum Command {
     /// Find wasted energy and verify savings
     #[command(subcommand)]
     Efficiency(EfficiencyCommand),
-    /// Submit and import meter readings
+    /// Import meter readings from files
     #[command(subcommand)]
     Reading(MeterReadingCommand),
-    /// Install, read and correct meters
+    /// Install, read and amend meters
     #[command(subcommand)]
     Metering(MeteringCommand),
     /// Discover and test meters and inverters, and add them to a gateway
@@ -232,10 +230,6 @@ pub(crate) enum Command {
     Trades(RangeArgs),
     /// Show your statement by day and charge type, or explain an amount
     Statement(StatementArgs),
-    /// Same as `wattle usage`
-    Days(DaysArgs),
-    /// Same as `wattle bill`
-    Invoice(InvoiceArgs),
     /// List closed months, and reconcile one with the main meter and the utility bill
     Months(MonthsArgs),
     /// Show your balance
@@ -253,7 +247,7 @@ pub(crate) enum Command {
     Prices(PeriodArgs),
     /// Show the published price index: the volume-weighted price per local day
     PriceIndex(PeriodArgs),
-    /// Export, compare and inspect the ledger
+    /// Compare, cut and inspect the ledger
     #[command(subcommand)]
     Log(LogCommand),
     /// Verify many parks, and publish their totals
@@ -289,7 +283,7 @@ pub(crate) enum Command {
         /// List this topic's commands [default: list the topics]
         #[arg(value_parser = PossibleValuesParser::new(catalog::topic_names()))]
         topic: Option<String>,
-        /// List every command, including specialist and superseded ones
+        /// List every command, including specialist ones
         #[arg(long)]
         all: bool,
     },
@@ -330,32 +324,28 @@ mod tests {
     /// Checks which command lines parse, and the error for those that do not.
     #[test]
     fn command_lines_parse_or_fail_with_the_reason() {
-        let order = "order place --point 1 --interval 2026-11-24T10:00 --side buy";
-        let full = format!("{order} --quantity 12.5kWh --limit 0.65");
+        let order = "buy --point 1 --at 2026-11-24T10:00";
+        let full = format!("{order} 12.5kWh --price 0.65");
         let key = "f".repeat(64);
         let rows: Vec<(String, Option<&str>)> =
             vec![
             (full.clone(), None),
             (format!("{full} --json --url http://a --url http://b"), None),
             (format!("--no-input {full} --dry-run"), None),
-            (
-                format!("{order} --quantity 12.5 --limit 0.65"),
-                Some("--quantity"),
-            ),
-            (format!("{order} --quantity 12.5kWh"), Some("--limit")),
-            (
-                format!("{order} --quantity 1kWh --limit 0.6500001"),
-                Some("--limit"),
-            ),
+            (format!("{full} --intervals 768"), None),
+            (format!("{full} --intervals 769"), Some("--intervals")),
+            (format!("{order} 12.5 --price 0.65"), Some("ENERGY")),
+            (format!("{order} --price 0.65"), Some("ENERGY")),
+            (format!("{order} 1kWh --price 0.6500001"), Some("--price")),
             (
                 full.replace("10:00", "10:05"),
                 Some("start of a delivery interval"),
             ),
             (full.replace("buy", "hold"), Some("hold")),
             (format!("{full} --frobnicate"), Some("--frobnicate")),
-            ("order cancel".to_owned(), Some("ORDER")),
-            ("order cancel x-1-0".to_owned(), Some("x-1-0")),
-            (format!("order cancel {key}-1-0"), None),
+            ("cancel".to_owned(), Some("ORDER")),
+            ("cancel x-1-0".to_owned(), Some("x-1-0")),
+            (format!("cancel {key}-1-0"), None),
             ("registrar key add zz --tenant mill".to_owned(), Some("zz")),
             (format!("registrar key add {key}"), Some("--tenant")),
             (
@@ -363,8 +353,8 @@ mod tests {
                 Some("--role"),
             ),
             (format!("registrar key add {key} --tenant mill"), None),
-            ("registrar tariff set 1".to_owned(), Some("--shanghai")),
-            ("registrar tariff set 1 --shanghai 0.65".to_owned(), None),
+            ("registrar tariff set 1".to_owned(), Some("--published")),
+            ("registrar tariff set 1 --uniform 0.65".to_owned(), None),
             (
                 "treasurer deposit --participant 1 --amount 5".to_owned(),
                 Some("--reference"),
@@ -374,8 +364,11 @@ mod tests {
                 Some("--leave"),
             ),
             ("pool set --point 1".to_owned(), Some("--enroll")),
+            ("correct readings --meter 1 --reason r --from #1 --until #5".to_owned(), None),
+            ("correct readings --meter 1 --reason r --from #1".to_owned(), Some("FILE")),
+            ("sign --entry 7".to_owned(), Some("ITEM")),
             ("park init".to_owned(), Some("--node")),
-            ("log verify".to_owned(), Some("--policy")),
+            ("verify".to_owned(), Some("--policy")),
             ("statement --from yesterday".to_owned(), None),
             ("statement --from noon".to_owned(), Some("--from")),
             ("statement --month 2026-07 --format csv".to_owned(), None),
@@ -417,8 +410,8 @@ mod tests {
                 None,
             ),
             ("treasurer default declare --month 2026-07".to_owned(), Some("--participant")),
-            ("invoice --month July".to_owned(), Some("--month")),
-            ("invoice --month 2026-07 --format html".to_owned(), None),
+            ("bill --month July".to_owned(), Some("--month")),
+            ("bill --month 2026-07 --format html".to_owned(), None),
             ("--timeout 0 balance".to_owned(), Some("--timeout")),
             (
                 "bundle place --point 1 --leg 2026-07-02T12:00=buy:10kWh --limit -4".to_owned(),

@@ -27,8 +27,8 @@ test("everybody sees the park in both languages, and a tenant sees the order boo
 
   // The order book is on a tenant's Trade page. The picture's own tests cover live updates.
   const next = JSON.parse(wattle("canteen", "--json")).next_interval;
-  const words = ["--side", "buy", "--quantity", "7.5kWh", "--limit", "0.40"];
-  const where = ["--point", "5", "--interval", `#${next}`, "--intervals", "8"];
+  const words = ["7.5kWh", "--per-interval", "--price", "0.40"];
+  const where = ["--point", "5", "--at", `#${next}`, "--intervals", "8"];
   const tenant = await open();
   await signIn(tenant, "canteen");
   const trade = `${tenant.url()}/trade`;
@@ -37,7 +37,7 @@ test("everybody sees the park in both languages, and a tenant sees the order boo
     return tenant.locator("[aria-label='Upcoming auctions'] tbody tr").nth(3).textContent();
   };
   const bids = await book();
-  wattle("canteen", "order", "place", ...where, ...words);
+  wattle("canteen", "buy", ...where, ...words);
   assert.notEqual(await book(), bids, "the Trade page's order book has the new bid");
 
   await page.click("a[hreflang^=zh]");
@@ -120,7 +120,7 @@ test("a delegate key that version 0.1 stored in a browser still trades within li
   await page.goto(`${order}&quantity=2.5`);
   assert.match(await page.textContent("tr.sum td.number"), /^1\.\d\d CNY/);
   await submit(page, SIGN);
-  const orders = JSON.parse(wattle("canteen", "--json", "order", "list")).orders;
+  const orders = JSON.parse(wattle("canteen", "--json", "orders")).orders;
   assert.ok(orders.some((order) => order.quantity === 2500 && order.limit === 400_000));
   await page.goto(`${order}&quantity=26`);
   assert.match(await rejection(page, SIGN), /delegat/);

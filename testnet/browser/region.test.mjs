@@ -10,7 +10,7 @@ import { cli, HOME } from "./reference.mjs";
 
 const NAME = "</script><img src=x> 临港";
 const [source, policy] = [join(data, "reference-export"), join(HOME, "desk/policy")];
-cli("registrar", "log", "export", "--out", source);
+cli("registrar", "export", "--out", source);
 const [roster, site] = [join(data, "roster.toml"), join(data, "site")];
 const entry = (id, name, district) =>
   `[[park]]\nid="${id}"\nname="${name}"\ndistrict="${district}"\npolicy="${policy}"\n`;

@@ -144,7 +144,7 @@ test("a tenant taps from a bill down to the register readings, and prints the bi
   const file = await download(page, address("cold-store", `/bills/${DECEMBER}?format=csv`));
   assert.equal(
     file.trim(),
-    cli(`tenant-${bill.id}`, "invoice", "--month", DECEMBER, "--format", "csv"),
+    cli(`tenant-${bill.id}`, "bill", "--month", DECEMBER, "--format", "csv"),
   );
 });
 

@@ -74,7 +74,7 @@ async function verify(page, directory, trusted = policy) {
 }
 
 function cli(directory, trusted = policy, language = "en") {
-  const words = ["--lang", language, "--json", "log", "verify", directory, "--policy", trusted];
+  const words = ["--lang", language, "--json", "verify", directory, "--policy", trusted];
   const { status, stdout } = spawnSync(WATTLE, words, { encoding: "utf8" });
   assert.ok(status === 0 || status === 5, `exit code ${status}`);
   return { passed: status === 0, reason: stdout && JSON.parse(stdout).at(-1).reason };

@@ -207,7 +207,7 @@ def main() -> None:
         # One missing register leaves two intervals estimated. The others cost 10 kWh x 0.8 CNY.
         actual = [(one["used_wh"], one["credit_ncny"]) for one in own if not one["substituted"]]
         assert actual == [("10000", "-8000000000")] * 6, own
-    wattle("log export --out export")
+    wattle("export --out export")
     wattle("log tables export --trust --out tables")
     signed = list(csv.DictReader(Path("tables/readings.csv").read_text().splitlines()))
     assert {line["outcome"] for line in signed} == {"done"}, signed

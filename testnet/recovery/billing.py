@@ -57,9 +57,9 @@ def history(park: Park) -> Iterator[str]:
     park.run(f"registrar import {park.write('tenants.csv', TENANTS)} --from {SINCE}")
     park.run("treasurer deposit --participant mill --amount 20000 --reference OPEN")
     yield "contract"
-    offer = f"billing contract offer --buyer 1 --price 0.50 --from {SINCE} --yes"
+    offer = f"contract offer --buyer 1 --price 0.50 --from {SINCE} --yes"
     contract = park.run(f"{offer} --key desk/tenant-3.pem")["leaf"]
-    park.run(f"billing contract accept {contract} --yes --key desk/tenant-1.pem")
+    park.run(f"contract accept {contract} --yes --key desk/tenant-1.pem")
     go(park, "2026-08-01T09:00")
     park.run(f"reading import {park.write('readings.csv', readings())}")
     utility = f"--imported {IMPORTED_KWH}kWh --amount 10483.20 --reference U1"

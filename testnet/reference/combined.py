@@ -90,7 +90,7 @@ def december(home: Path, period: range, move: int, mistakes: tuple[str, ...]) ->
     if "wrong-file" in mistakes:
         right = office.table("cafe.csv", office.registers("SH-10", office.park.months[DECEMBER]))
         run(f"reading import {right}", code=1)
-        run(f"metering revise {right} --meter 10 --reason 'wrong file'")
+        run(f"correct readings {right} --meter 10 --reason 'wrong file'")
         run(f"reading import {right}")
         for name, count in (("cafe", 1), ("parent", 1), ("host", 0)):
             seen = run(f"billing corrections {office.key(name)}")["metering"]

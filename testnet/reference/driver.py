@@ -46,6 +46,18 @@ def until(what: str, condition: Callable[[], Any], seconds: float = DEADLINE_S) 
     return result
 
 
+def start_commands(terms: str, has_billing: bool) -> list[str]:
+    """The commands that complete a new park with this --demand and --fee."""
+    if has_billing:
+        return [f"registrar start {terms}"]
+    return [
+        "registrar start --no-month-close",
+        "registrar participant park-operator --id 0",
+        f"registrar month-close set {terms} --vat 13% --residue-owner park-operator",
+        "registrar rules activate month-close",
+    ]
+
+
 class Driver:
     """The processes of one park, which keeps all its files below `home`."""
 

@@ -98,7 +98,7 @@ def close(park: Node, load: int, lobby: int) -> None:
     park.advance(park.now + 3 * 96 + 1)
     park.await_close(DECEMBER)
     park.advance(park.now + 1)
-    park.text("log export --out export")
+    park.text("export --out export")
     for source in (BUYER, "--export export --policy desk/policy --participant 青禾"):
         check_delivered(park.text(f"bill --month {DECEMBER} {source}"), load)
 

@@ -170,7 +170,7 @@ def replace_capped_bill(park: Node) -> None:
 def check_report(park: Node) -> None:
     """The regulator finds no excess, and can repeat the notes and cut the month moved in."""
     park.advance(park.now + 1)
-    park.run("log export --out export")
+    park.run("export --out export")
     source = "export --policy desk/policy"
     verdict = park.run(f"verify {source} --report report.html")[-1]
     assert verdict["overcharge"]["answer"] == "none_found", verdict["overcharge"]

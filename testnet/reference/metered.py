@@ -82,7 +82,7 @@ def check(park: Node, seed: int) -> None:
     for month in CLOSED:
         close(park, month)
     park.advance(park.now + 1)
-    park.text("log export --out export")
+    park.text("export --out export")
     check_any_order(park, seed)
 
     park.sign_in("treasurer")

@@ -61,7 +61,7 @@ def found(home: Path) -> MovingOffice:
     office = MovingOffice(home, park, meters, now=at(1, 10, 9))
     office.set_later_tariffs("--reason 'moving in'")
     contract = office.sign_contract()
-    office.run(f"billing contract accept {contract} --yes --key desk/registrar.pem")
+    office.run(f"contract accept {contract} --yes --key desk/registrar.pem")
     # From here on, the registrar's key enters all readings.
     for key in (home / "desk").glob("meter-*.pem"):
         key.unlink()

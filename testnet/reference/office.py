@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import truth
+from driver import start_commands
 from leases import DEMAND_PRICE, FEE, YUAN, Park, Trade
 from truth import MONTHS, TIMES, negative, positive, stamp
 
@@ -40,7 +41,13 @@ class Office(Node):
     """Creating an office sets up its park. Meters are keyed by asset number."""
 
     def __init__(
-        self, home: Path, park: Park, meters: dict[str, Meter], start: str = "", now: int = 0
+        self,
+        home: Path,
+        park: Park,
+        meters: dict[str, Meter],
+        start: str = "",
+        now: int = 0,
+        has_billing: bool = True,
     ) -> None:
         super().__init__(home, park.period.start, now)
         late = "--reason 'moving in'" * bool(now)
@@ -51,18 +58,20 @@ class Office(Node):
         self.ids = {name: number for number, name in enumerate(park.leases, 1)}
         self.since, self.read_until = f"--from {stamp(park.period.start)}", park.period.start
         self.start(self.now)
-        self.run(f"registrar start {start or f'--demand {DEMAND_PRICE / 1e6}'} --fee {yuan(FEE)}")
+        terms = f"{start or f'--demand {DEMAND_PRICE / 1e6}'} --fee {yuan(FEE)}"
+        for line in start_commands(terms, has_billing):
+            self.run(line)
         self.set_tariff(next(iter(park.months)), late)
         calendar = ["[2027]", 'source = "test"', 'holidays = ["01-01..01-03", "02-05..02-13"]']
         self.write("calendar.toml", [*calendar, 'worked = ["01-31", "02-14"]'])
         self.run(f"registrar calendar 2027 --file calendar.toml {late}")
-        self.run(f"registrar import {self.tenant_sheet('--no-billing' in start)} {self.since}")
+        self.run(f"registrar import {self.tenant_sheet(not has_billing)} {self.since}")
         if park.cap_percent is not None:
             self.run(f"registrar grid set --resale-cap {park.cap_percent}% {self.since} {late}")
         if (uplift := park.average_uplift_percent) is not None:
             self.run(f"billing terms --average-uplift {uplift}% --ceiling 1.20 {self.since}")
         self.setup_commands = self.commands
-        assert self.commands <= 8, f"setup took {self.commands} commands"
+        assert self.commands <= 8 or not has_billing, f"setup took {self.commands} commands"
 
         # Hand-read tenants are in the pool only if they ask for it.
         for tenant in sorted({it.tenant for it in meters.values() if it.profile and park.has_pool}):
@@ -130,17 +139,17 @@ class Office(Node):
             for name, key in self.park.contract.items()
         )
         terms = f"{buyers} --tariff-share 85% {self.since} {self.key('investor')}"
-        offer = self.run(f"billing contract offer {terms}")
+        offer = self.run(f"contract offer {terms}")
         for name in self.park.contract:
-            self.run(f"billing contract accept {offer['leaf']} --yes {self.key(name)}")
+            self.run(f"contract accept {offer['leaf']} --yes {self.key(name)}")
         return int(offer["leaf"])
 
     def trade(self, trade: Trade) -> None:
-        order = f"--interval {stamp(trade.period.start)} --intervals {len(trade.period)} --yes"
-        order += f" --quantity {trade.energy}Wh --limit {trade.price / 1e6}"
+        order = f"--at {stamp(trade.period.start)} --intervals {len(trade.period)} --yes"
+        order += f" {trade.energy}Wh --per-interval --price {trade.price / 1e6}"
         for side, name in (("sell", trade.seller), ("buy", trade.buyer)):
             self.run(f"treasurer credit --participant {name} --limit 200000")
-            self.run(f"order place --side {side} {order} {self.key(name)}")
+            self.run(f"{side} {order} {self.key(name)}")
 
     def registers(self, asset: str, period: range, source: str = "") -> list[dict[str, Any]]:
         meter, first = self.meters[source or asset], self.park.period.start
@@ -217,6 +226,6 @@ class Office(Node):
     def verify(self) -> Any:
         """The regulator's check. Returns what it covered."""
         self.advance(self.now + 1)
-        self.run("log export --out export")
-        verdict = self.run("log verify export --policy desk/policy --report report.html")
+        self.run("export --out export")
+        verdict = self.run("verify export --policy desk/policy --report report.html")
         return verdict[-1]["coverage"]

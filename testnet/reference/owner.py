@@ -97,7 +97,7 @@ def published(park: Node, province: str = "") -> Any:
 def gap_everywhere(park: Node, year: str) -> dict[str, int]:
     """The gap's three parts, which the node, the verifier and the district must agree on."""
     park.advance(park.now + 1)
-    park.run("log export --out export")
+    park.run("export --out export")
     page = park.get(f"/office/year?year={year}")
     parts = {name: int(wh) for name, wh in re.findall(r'data-part="(\w+)" data-wh="(\d+)"', page)}
 

@@ -206,7 +206,7 @@ def of_reports(park: Node, case: Case) -> dict[str, Figures]:
 
 
 def of_regulator(park: Node) -> dict[str, Figures]:
-    verdict = park.inspect("log verify export --policy desk/policy")[-1]["green"]
+    verdict = park.inspect("verify export --policy desk/policy")[-1]["green"]
     owner.published(park)
     assert "uses 0.6191 kg/kWh" in " ".join(park.text(owner.publication(park)).split())
     sums = owner.published(park, "山东")["months"][DECEMBER]["sums"]
@@ -244,7 +244,7 @@ def check_park_page(park: Node, case: Case, account: Figures) -> None:
 
 def compare(park: Node, case: Case, is_closed: bool) -> Figures:
     park.advance(park.now + 1)
-    park.run("log export --out export")
+    park.run("export --out export")
     park.sign_in("treasurer")
     park.text("billing draft", code=None)
     places = {"account": of_account(park), "year": of_year(park)} | of_reports(park, case)
@@ -277,7 +277,7 @@ def check_unread_plant(park: Node, case: Case) -> None:
     enter(park, case, [it for it in meters if it.kind != "generation"])
     close(park)
     park.advance(park.now + 1)
-    park.run("log export --out export")
+    park.run("export --out export")
     park.sign_in("treasurer")
     assert not owner.year_rows(park, DECEMBER[:4])[DECEMBER]["Solar generation, kWh"]
     sums = owner.published(park, "山东")["months"][DECEMBER]["sums"]
@@ -293,5 +293,5 @@ def check(park: Node, case: Case) -> None:
     assert compare(park, case, is_closed=True) == drafted
 
     change = f"--meter 1 --ratio 501/500 --from {stamp(PERIOD.start)} --reason nameplate"
-    park.run(f"billing correct ratio {change} --yes")
+    park.run(f"correct ratio {change} --yes")
     assert compare(park, case, is_closed=True)["used"] != drafted["used"]

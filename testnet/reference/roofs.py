@@ -86,7 +86,7 @@ def check(park: Node) -> None:
     found(park)
     close(park)
     park.advance(park.now + 1)
-    park.run("log export --out export")
+    park.run("export --out export")
     park.sign_in("treasurer")
     owner.check_year(park, DECEMBER)
 
@@ -98,7 +98,7 @@ def check(park: Node) -> None:
 
     traced = park.inspect(f"carbon green --export export --trust --month {DECEMBER}")["park"]
     assert traced["green"] == month["solar"]["green"]["value"], (traced, month["solar"])
-    verdict = " ".join(park.text("log verify export --policy desk/policy").split())
+    verdict = " ".join(park.text("verify export --policy desk/policy").split())
     share = 100 * traced["green"] / traced["used"]
     assert f"{share:.2f} % (estimated)" in verdict, (share, verdict)
 

@@ -132,7 +132,7 @@ def rule_switch(home: Path) -> None:
     bakery = Meter("bakery", truth.BAKERY, reads=(at(12, 23, 10), at(1, 3, 10), at(2, 1)))
     meters, decembers = {"SH-1": bakery, "SH-2": Meter("mill", MILL)}, []
     for directory in ("control", "switched"):
-        office = Office(home / directory, park, meters, "--no-billing --demand 44.8")
+        office = Office(home / directory, park, meters, "--demand 44.8", has_billing=False)
         office.set_later_tariffs()
         office.advance(at(12, 28))
         office.import_readings(office.now)
@@ -145,7 +145,7 @@ def rule_switch(home: Path) -> None:
         office.advance(at(1, 8, 1))
         office.await_close(DECEMBER)
         invoices = [
-            office.run(f"invoice --month {DECEMBER} {office.key(it)}") for it in park.leases
+            office.run(f"bill --month {DECEMBER} {office.key(it)}") for it in park.leases
         ]
         decembers.append([it["gross"] for it in invoices])
     for name, control, switched in zip(park.leases, *decembers, strict=True):

@@ -128,7 +128,7 @@ fn live(park: &SmallPark, done: &dyn Fn(&str, &str) -> Value) {
     assert_eq!(closed["bundle"], asked["bundle"]);
     assert_eq!(closed["state"], "accepted", "{closed}");
 
-    let orders = done("depot.pem", "order list --participant ev-depot");
+    let orders = done("depot.pem", "orders --participant ev-depot");
     let orders = orders["orders"].as_array().unwrap();
     assert!(!orders.is_empty(), "{}", told("no order"));
 }

@@ -82,17 +82,13 @@ impl Fixture {
         let args = [
             "--key",
             key.to_str().unwrap(),
-            "order",
-            "place",
+            "buy",
+            quantity,
             "--point",
             "4",
-            "--side",
-            "buy",
-            "--quantity",
-            quantity,
-            "--limit",
+            "--price",
             limit,
-            "--interval",
+            "--at",
             at,
         ];
         self.fails(&args, code, why);
@@ -177,21 +173,12 @@ fn orders_are_refused(fixture: &Fixture) {
     refused("1.5kWh", "0.5", past, 4, "before_first_interval");
     refused("1.5kWh", "0.0000001", later, 2, "");
     let key = fixture.path("offices.pem");
-    let order = [
-        "order",
-        "place",
-        "--point",
-        "4",
-        "--side",
-        "buy",
-        "--quantity",
-        "60kWh",
-    ];
+    let order = ["buy", "60kWh", "--per-interval", "--point", "4"];
     let many = [
-        "--limit",
+        "--price",
         "100",
         "--yes",
-        "--interval",
+        "--at",
         later,
         "--intervals",
         "40",
@@ -217,7 +204,7 @@ fn orders_are_refused(fixture: &Fixture) {
 fn keys_are_refused(fixture: &Fixture) {
     let path = |name: &str| fixture.path(name).to_str().unwrap().to_owned();
     fixture.fails(&["--frobnicate"], 2, "--frobnicate");
-    let list = ["order", "list", "--participant", "offices"];
+    let list = ["orders", "--participant", "offices"];
     let missing = path("missing.pem");
     fixture.fails(
         &[&["--key", &missing], &list[..]].concat(),
@@ -336,13 +323,13 @@ fn a_truncated_export_fails(fixture: &Fixture) {
         .to_str()
         .unwrap()
         .to_owned();
-    let output = fixture.wattle(&["--key", &key, "log", "export", "--out", &out]);
+    let output = fixture.wattle(&["--key", &key, "export", "--out", &out]);
     assert!(
         output.status.success(),
         "{}",
         String::from_utf8_lossy(&output.stderr)
     );
-    let output = fixture.wattle(&["log", "verify", &out, "--policy", &policy]);
+    let output = fixture.wattle(&["verify", &out, "--policy", &policy]);
     assert!(
         output.status.success(),
         "{}",

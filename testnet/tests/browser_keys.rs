@@ -95,7 +95,7 @@ fn the_treasurer_confirms_or_reverses_browser_deposits() {
     let office = Office::started();
     let deposits = |key| office.json(key, "treasurer deposits list")["deposits"].clone();
     office.json("registrar", "registrar participant mill");
-    for amount in [100, 900] {
+    for amount in [60, 900, 40] {
         office.json(
             "clerk",
             &format!(
@@ -112,16 +112,21 @@ fn the_treasurer_confirms_or_reverses_browser_deposits() {
             code
         );
     }
-    assert_eq!(
-        office.exit("treasurer", "treasurer deposits confirm --all"),
-        2
-    );
+    // Without a terminal, the item is only listed.
+    let waiting = deposits("treasurer");
+    let item = office.json("treasurer", "sign")[0]["item"].take();
+    let unknown = format!("sign {item} --entry 1");
+    assert_eq!(office.exit("treasurer", &unknown), 2);
+    assert_eq!(deposits("treasurer"), waiting);
     let reverse = format!(
         "treasurer deposits reverse {}",
         deposits("treasurer")[1]["entry"]
     );
     assert_eq!([0; 2].map(|_| office.exit("treasurer", &reverse)), [0, 2]);
-    office.json("treasurer", "treasurer deposits confirm --all --yes");
+    let first = &waiting[0]["entry"];
+    office.json("treasurer", &format!("sign {item} --entry {first}"));
+    assert_eq!(deposits("treasurer"), json!([waiting[2]]));
+    office.json("treasurer", &format!("sign {item}"));
     assert_eq!(deposits("treasurer"), json!([]));
     office.json("treasurer", payout);
     assert_eq!(

@@ -224,7 +224,7 @@ fn reports(fixture: &Fixture, offices: u32) {
     let out = folder.join("export");
     let out = out.to_str().unwrap();
     seal(&fixture.park.park);
-    fixture.done("regulator.pem", &format!("log export --out {out}"));
+    fixture.done("regulator.pem", &format!("export --out {out}"));
     let policy = fixture.park.park.folder().join("policy");
     let export = format!("--export {out} --policy {}", policy.to_str().unwrap());
 

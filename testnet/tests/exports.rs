@@ -101,24 +101,24 @@ fn history_directory_of_a_running_node_verifies_as_an_export() {
     for round in 0..ROUNDS {
         size = it.published(size);
         // Verify the directory in place.
-        it.done("log verify HISTORY --policy POLICY");
+        it.done("verify HISTORY --policy POLICY");
         // A copy that takes the checkpoint first.
         let target = it.park.folder.path().join(format!("copy-{round}"));
         fs::create_dir_all(&target).unwrap();
         let checkpoint = it.history.join("checkpoint");
         fs::copy(&checkpoint, target.join("checkpoint")).unwrap();
         copy(&it.history, &target, &checkpoint);
-        it.done(&format!("log verify @copy-{round} --policy POLICY"));
+        it.done(&format!("verify @copy-{round} --policy POLICY"));
         // An export made by the command.
-        it.done(&format!("log export --from HISTORY --out @export-{round}"));
-        it.done(&format!("log verify @export-{round} --policy POLICY"));
+        it.done(&format!("export --from HISTORY --out @export-{round}"));
+        it.done(&format!("verify @export-{round} --policy POLICY"));
         let export = Directory::new(it.park.folder.path().join(format!("export-{round}")));
         let report = wattle_verify::verify(&export, &it.park.park.genesis().policy(), &mut |_| {});
         assert_eq!(report.not_covered, Vec::<String>::new());
     }
     let made = it.done("log view @export-3 --policy POLICY --participant offices --out @view");
     wording::assert_values(&made, "offices");
-    let verified = it.done("log verify @view --policy POLICY --view");
+    let verified = it.done("verify @view --policy POLICY --view");
     wording::assert_values(&verified, "offices");
     let written = it.done("log tables @export-3 --policy POLICY --out @tables");
     assert!(written.contains("settlements.csv"), "{written}");

@@ -247,11 +247,11 @@ fn a_park_set_up_by_the_manual_issues_an_invoice() {
     done("registrar point --participant mill --building 1 --generation 0W --connection 1MW");
     let (key, _) = done("key new --meter 1 --no-passphrase");
     done(&format!(
-        "registrar meter --point 1 --kind load --rated 1MW --register 0Wh --meter-key {key}"
+        "metering install --point 1 --kind load --rated 1MW --register 0Wh --meter-key {key}"
     ));
     advance("2027-03-01T00:01");
-    done("reading submit --meter 1 --register 100kWh --at 2027-02-28T23:45");
-    done("reading submit --meter 1 --register 150kWh --at 2027-03-01T00:00");
+    done("metering read --automatic --meter 1 --register 100kWh --at 2027-02-28T23:45");
+    done("metering read --automatic --meter 1 --register 150kWh --at 2027-03-01T00:00");
 
     // A script for version 0.1 sets terms and activates month close itself.
     let terms = "registrar month-close set --demand 99 --fee 0 --vat 13% --residue-owner mill";
@@ -263,7 +263,7 @@ fn a_park_set_up_by_the_manual_issues_an_invoice() {
     wait_for("approval", PATIENCE, || Ok(is_approved().then_some(()))).unwrap();
     advance("2027-03-08T00:01");
     let invoice = wait_for("the invoice", PATIENCE, || {
-        let output = run("invoice --participant mill --key desk/treasurer.pem");
+        let output = run("bill --participant mill --key desk/treasurer.pem");
         anyhow::ensure!(output.status.success(), "{output:?}");
         Ok(Some(String::from_utf8(output.stdout)?))
     });
@@ -307,7 +307,10 @@ fn pages_commands_and_the_bill_show_the_same_amount_for_each_label() {
     let (mut park, advance) = at_month_end();
     let url = format!("http://{}", park.start());
     let done = |line: &str| park.done("desk", &format!("{line} --url {url}")).0;
-    done("registrar start --demand 40 --fee 10 --no-billing");
+    done("registrar start --no-month-close");
+    done("registrar participant park-operator --id 0");
+    done("registrar month-close set --demand 40 --fee 10 --vat 13% --residue-owner park-operator");
+    done("registrar rules activate month-close");
     done("registrar participant mill");
     done(&format!(
         "registrar key add {} --tenant mill",
@@ -323,7 +326,7 @@ fn pages_commands_and_the_bill_show_the_same_amount_for_each_label() {
     for (id, (kind, _)) in (1..).zip(meters) {
         let key = done(&format!("key new --meter {id} --no-passphrase"));
         done(&format!(
-            "registrar meter --point 1 --kind {kind} --rated 1MW --register 0Wh --meter-key {key}"
+            "metering install --point 1 --kind {kind} --rated 1MW --register 0Wh --meter-key {key}"
         ));
     }
     advance("2027-03-01T00:01");
@@ -333,13 +336,13 @@ fn pages_commands_and_the_bill_show_the_same_amount_for_each_label() {
             .zip(["2027-02-28T23:45", "2027-03-01T00:00"])
         {
             done(&format!(
-                "reading submit --meter {id} --register {kwh}kWh --at {at}"
+                "metering read --automatic --meter {id} --register {kwh}kWh --at {at}"
             ));
         }
     }
     advance("2027-03-08T00:01");
     let is_billed = || {
-        park.run("desk", &format!("invoice --url {url}"))
+        park.run("desk", &format!("bill --url {url}"))
             .status
             .success()
     };
@@ -368,7 +371,7 @@ fn pages_commands_and_the_bill_show_the_same_amount_for_each_label() {
         "/bills/2027-02?format=print",
     ]
     .map(page);
-    let [statement, days, bill] = ["statement", "days", "invoice"].map(|command| {
+    let [statement, days, bill] = ["statement", "usage", "bill"].map(|command| {
         let [html, text] = ["html", "text"]
             .map(|format| done(&format!("{command} --month 2027-02 --format {format}")));
         for (label, value) in figures(&html) {

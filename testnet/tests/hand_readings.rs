@@ -43,7 +43,7 @@ fn manual_reading_is_recorded_once_and_a_conflicting_one_is_rejected() {
     let submit = |key: &str, more_wh: i64, at: &str| {
         let register = meter.register.0 + more_wh;
         let line = format!(
-            "reading submit --meter {} --register {register}Wh {at}",
+            "metering read --automatic --meter {} --register {register}Wh {at}",
             meter.id
         );
         park.run(key, &line)

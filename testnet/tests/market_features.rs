@@ -9,6 +9,8 @@ use std::process::{Command, Output};
 use serde_json::Value;
 use wattle_client::{Client, keyfile};
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::tariff::Tariff;
+use wattle_market::units::Price;
 use wattle_testnet::keyring::Signer;
 use wattle_testnet::park::Park;
 
@@ -87,14 +89,11 @@ impl Fixture {
 
     /// A purchase of the offices a day ahead, without its quantity and limit.
     fn order(&self) -> String {
-        format!(
-            "order place --point 4 --side buy --interval #{}",
-            self.later.0
-        )
+        format!("buy --point 4 --at #{}", self.later.0)
     }
 
     fn open_orders(&self) -> Vec<Value> {
-        let listed = self.done("offices.pem", "order list --participant offices");
+        let listed = self.done("offices.pem", "orders --participant offices");
         listed["orders"].as_array().unwrap().clone()
     }
 }
@@ -119,7 +118,7 @@ fn rules_added_after_the_first_release_work_from_the_cli_and_verify() {
 
 fn orders_with_minimums_change_and_go(fixture: &Fixture) {
     let order = fixture.order();
-    let priced = format!("{order} --quantity 5kWh --limit 0.5");
+    let priced = format!("{order} 5kWh --price 0.5");
     let placed = fixture.done("offices.pem", &format!("{priced} --minimum 2kWh"));
     let id = placed["orders"][0].as_str().unwrap().to_owned();
     fixture.done("offices.pem", &format!("{priced} --fill-or-kill"));
@@ -134,19 +133,23 @@ fn orders_with_minimums_change_and_go(fixture: &Fixture) {
     assert_eq!(changed["quantity"], 6_000, "{changed}");
     assert_eq!(changed["limit"], 600_000, "{changed}");
 
-    let other = format!("order cancel-all --interval #{}", fixture.later.0 + 1);
+    let other = format!("cancel --interval #{}", fixture.later.0 + 1);
     fixture.done("offices.pem", &other);
     assert_eq!(fixture.open_orders().len(), 2);
-    fixture.done("offices.pem", "order cancel-all --point 4");
+    fixture.done("offices.pem", "cancel --all --point 4");
     assert_eq!(fixture.open_orders().len(), 0);
     fixture.refused("offices.pem", &change, "unknown_order");
 }
 
 /// The bundled park's nights cost 0.26 CNY/kWh, and it exports at 0.30.
 fn prices_that_pay_for_moved_energy_are_set_only_on_purpose(fixture: &Fixture) {
+    #[allow(deprecated)]
+    let tariff = Tariff::shanghai_two_part(Price(650_000)).unwrap();
+    let file = fixture.path("tariff.json");
+    std::fs::write(&file, serde_json::to_vec(&tariff).unwrap()).unwrap();
     for line in [
         "registrar terms set --feed-in 0.4 --export 0.3 --wheeling 0.05",
-        "registrar tariff set 1 --shanghai 0.65",
+        &format!("registrar tariff set 1 --file {file}"),
     ] {
         let output = fixture.wattle("registrar.pem", line);
         let stderr = String::from_utf8_lossy(&output.stderr);
@@ -160,7 +163,7 @@ fn prices_that_pay_for_moved_energy_are_set_only_on_purpose(fixture: &Fixture) {
 fn market_halts_resumes_and_is_bounded(fixture: &Fixture) {
     let order = fixture.order();
     let from = fixture.later.0;
-    let priced = format!("{order} --quantity 5kWh --limit");
+    let priced = format!("{order} 5kWh --price");
     let halt = format!("registrar market halt --from #{from} --until #{}", from + 4);
     fixture.done("registrar.pem", &halt);
     fixture.refused("offices.pem", &format!("{priced} 0.5"), "market_halted");
@@ -190,30 +193,19 @@ fn market_trades_continuously(fixture: &Fixture) {
     fixture.done("registrar.pem", &mode("call-auction", interval + 4));
 
     let order = |side: &str, point: u32, rest: &str| {
-        format!("order place --side {side} --point {point} --interval #{interval} {rest}")
+        format!("{side} --point {point} --at #{interval} {rest}")
     };
-    let sell = order("sell", 8, "--quantity 10kWh --limit 0.45");
+    let sell = order("sell", 8, "10kWh --price 0.45");
     let sold = fixture.done("hall.pem", &sell);
     let id = sold["orders"][0].as_str().unwrap();
-    let kill = order(
-        "buy",
-        4,
-        "--quantity 11kWh --limit 0.5 --immediate --fill-or-kill",
-    );
+    let kill = order("buy", 4, "11kWh --price 0.5 --immediate --fill-or-kill");
     fixture.refused("offices.pem", &kill, "minimum_not_met");
-    let buy = order(
-        "buy",
-        4,
-        "--quantity 4kWh --limit 0.5 --immediate --minimum 1kWh",
-    );
+    let buy = order("buy", 4, "4kWh --price 0.5 --immediate --minimum 1kWh");
     let bought = fixture.done("offices.pem", &buy);
     let traded = bought["trades"].as_array().unwrap();
     assert_eq!(traded.len(), 1, "{bought}");
     assert_eq!(traded[0]["price"], 450_000, "{bought}");
-    let auction = format!(
-        "{} --immediate --quantity 1kWh --limit 0.5",
-        fixture.order()
-    );
+    let auction = format!("{} --immediate 1kWh --price 0.5", fixture.order());
     fixture.refused("offices.pem", &auction, "not_continuous");
 
     let book = fixture.done("hall.pem", &format!("book --interval #{interval}"));
@@ -235,7 +227,7 @@ fn market_trades_continuously(fixture: &Fixture) {
     let shown = String::from_utf8_lossy(&shown.stdout);
     wording::check_with(shown.lines().next().unwrap(), "continuous");
     wording::check_with(wording::lines_with(&shown, "4.000 kWh")[0], "4.000");
-    fixture.done("hall.pem", &format!("order cancel {id}"));
+    fixture.done("hall.pem", &format!("cancel {id}"));
 }
 
 fn bundles_wait_for_their_joint_auction(fixture: &Fixture) {
@@ -292,11 +284,11 @@ fn delegated_key_orders_within_its_limits(fixture: &Fixture) {
     assert_eq!(added["key"], agent);
     fixture.refused("offices.pem", &add, "key_taken");
 
-    let priced = |quantity: &str| format!("{order} --quantity {quantity} --limit 0.5");
+    let priced = |quantity: &str| format!("{order} {quantity} --price 0.5");
     fixture.done("agent.pem", &priced("5kWh"));
     fixture.refused("agent.pem", &priced("5.001kWh"), "delegate_order_limit");
     fixture.refused("agent.pem", &priced("4kWh"), "delegate_day_limit");
-    let listed = fixture.done("agent.pem", "order list");
+    let listed = fixture.done("agent.pem", "orders");
     assert_eq!(listed["orders"].as_array().unwrap().len(), 2, "{listed}");
     let revoke = format!("delegate revoke {agent}");
     fixture.refused("agent.pem", &revoke, "not_allowed");
@@ -344,7 +336,7 @@ fn registrar_rules(fixture: &Fixture) {
         &format!("registrar key lift-freeze {key}"),
         "key_not_frozen",
     );
-    let correct = format!("registrar reading correct --meter 1 --interval #{later} --register 5Wh");
+    let correct = format!("correct reading --meter 1 --at #{later} --register 5Wh");
     refused(
         &format!("{correct} --reason misread"),
         "reading_from_future",
@@ -405,7 +397,7 @@ fn month_rules(fixture: &Fixture) {
     );
     let months = fixture.done("treasurer.pem", "months");
     assert_eq!(months["months"], serde_json::json!([]));
-    let output = fixture.wattle("offices.pem", "invoice");
+    let output = fixture.wattle("offices.pem", "bill");
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{stderr}");
     wording::check(&stderr);
@@ -420,7 +412,7 @@ fn every_answer_says_what_holds(fixture: &Fixture) {
         format!("book --interval #{later}"),
         format!("prices {period}"),
         format!("price-index {period}"),
-        format!("order list {of}"),
+        format!("orders {of}"),
         format!("bundle list {of} {period}"),
         format!("trades {of} {period}"),
         format!("statement {of} {period}"),
@@ -465,9 +457,9 @@ fn a_node_key_is_added_and_the_own_log_is_not_followed(fixture: &Fixture) {
 fn export_verifies(fixture: &Fixture) {
     seal(&fixture.park);
     let out = fixture.path("export");
-    fixture.done("regulator.pem", &format!("log export --out {out}"));
+    fixture.done("regulator.pem", &format!("export --out {out}"));
     let policy = fixture.park.folder().join("policy");
-    let verify = format!("log verify {out} --policy {}", policy.to_str().unwrap());
+    let verify = format!("verify {out} --policy {}", policy.to_str().unwrap());
     let output = fixture.wattle("regulator.pem", &verify);
     let stdout = String::from_utf8_lossy(&output.stdout);
     assert_eq!(output.status.code(), Some(0), "{stdout}");

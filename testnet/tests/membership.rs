@@ -207,7 +207,7 @@ fn second_node_joins_and_the_founding_node_is_removed() {
     // While the founder votes, its policy still proves a tenant's view.
     let policy = second.park.park.folder().join("policy");
     let founders = format!("--policy {}", policy.display());
-    second.done("office", &url, "log export --out earlier");
+    second.done("office", &url, "export --out earlier");
     assert_eq!(
         second.verify_view("earlier", &founders).status.code(),
         Some(0)
@@ -218,7 +218,7 @@ fn second_node_joins_and_the_founding_node_is_removed() {
     second.park.park.nodes()[0].kill().unwrap();
 
     // The pinned policy trusts only node 1, but the next policy can be derived from it.
-    second.done("office", &url, "log export --out export");
+    second.done("office", &url, "export --out export");
     let verify = format!("verify export --verbose --policy {}", policy.display());
     let refused = second.run("office", &url, &verify);
     let told = String::from_utf8_lossy(&refused.stdout).into_owned();
@@ -235,7 +235,7 @@ fn second_node_joins_and_the_founding_node_is_removed() {
     second.done(
         "office",
         &url,
-        "log verify export --policy next --earlier earlier",
+        "verify export --policy next --earlier earlier",
     );
 
     // A view is then neither proved nor called forged, until its reader has that policy too.
@@ -264,7 +264,7 @@ fn second_node_joins_and_the_founding_node_is_removed() {
     // It has no checkpoint that node 1 signed, yet its export leads to the same policy. Only the
     // pinned checkpoint may be a later one.
     second.sealed_by(&third_url, &[2]);
-    second.done("office", &third_url, "log export --out late");
+    second.done("office", &third_url, "export --out late");
     let (late, _) = second.done("office", &third_url, &next.replacen("export", "late", 1));
     let earlier = fs::read_to_string(second.path("next")).unwrap();
     let [late, earlier] = [&late, &earlier].map(|policy| policy.split_once("# verified ").unwrap());

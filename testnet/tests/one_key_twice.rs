@@ -38,7 +38,7 @@ fn orders_from_two_terminals_and_two_computers_are_all_recorded() {
         let order = |place: usize| {
             let home = ["desk", "laptop"][place % 2];
             let line = format!(
-                "order place --point 4 --side buy --interval #{interval} --quantity {}kWh --limit 0.5",
+                "buy {}kWh --point 4 --at #{interval} --price 0.5",
                 place + 1
             );
             (home, line)
@@ -68,10 +68,8 @@ fn orders_from_two_terminals_and_two_computers_are_all_recorded() {
     // With one of two nodes down, nothing commits and orders queue in the outboxes. Both computers
     // use the same sequence numbers meanwhile, so the later one must sign again.
     let order = |home: &str, kwh: u32, seconds: u32| {
-        let line = format!(
-            "order place --point 4 --side buy --interval #{interval} --quantity {kwh}kWh \
-             --limit 0.5 --timeout {seconds}"
-        );
+        let line =
+            format!("buy {kwh}kWh --point 4 --at #{interval} --price 0.5 --timeout {seconds}");
         run(home, &key, &line)
     };
     let away = &park.park.nodes()[1];
@@ -97,7 +95,7 @@ fn orders_from_two_terminals_and_two_computers_are_all_recorded() {
         assert!(ordered.status.success(), "{ordered:?}");
     }
 
-    let list = run("desk", &key, "order list");
+    let list = run("desk", &key, "orders");
     let list: Value = serde_json::from_slice(&list.stdout).unwrap();
     let mut quantities: Vec<i64> = list["orders"]
         .as_array()

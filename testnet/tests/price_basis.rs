@@ -43,14 +43,14 @@ impl Park {
             key("--key desk/tenant-1.pem")
         ));
         park.said(&format!(
-            "registrar meter --point 1 --kind load --rated 1MW --register 0Wh --meter-key {}",
+            "metering install --point 1 --kind load --rated 1MW --register 0Wh --meter-key {}",
             key("--meter 1")
         ));
         park.said("treasurer deposit --participant mill --amount 1000 --reference R1 --yes");
 
         (park.advance)(&format!("{month}-10T11:01"));
         park.said(&format!(
-            "reading submit --meter 1 --register 100kWh --at {month}-10T11:00"
+            "metering read --automatic --meter 1 --register 100kWh --at {month}-10T11:00"
         ));
         let lines = [
             "bill --draft --key desk/tenant-1.pem",

@@ -80,10 +80,7 @@ impl Tenant {
 fn tenants_receipts_and_inclusion_proofs_are_saved_and_verify_offline() {
     let tenant = Tenant::started();
     let later = DeliveryInterval::containing(tenant.park.park.now()).plus(96);
-    let order = format!(
-        "order place --point 4 --side buy --interval #{} --quantity 5kWh --limit 0.5",
-        later.0
-    );
+    let order = format!("buy 5kWh --point 4 --at #{} --price 0.5", later.0);
     let placed = tenant.done("offices.pem", &order);
     let listed = tenant.done("offices.pem", "receipt list");
     let row = &listed.as_array().unwrap()[0];
@@ -107,7 +104,7 @@ fn tenants_receipts_and_inclusion_proofs_are_saved_and_verify_offline() {
     }
 
     let export = tenant.path("export");
-    tenant.done("regulator.pem", &format!("log export --out {export}"));
+    tenant.done("regulator.pem", &format!("export --out {export}"));
     let judge = format!("receipt verify {promise} --export {export} --policy {policy}");
     let kept = tenant.done("offices.pem", &judge);
     assert_eq!(kept["verdict"], "kept", "{kept}");

@@ -85,12 +85,18 @@ fn tenant_trades_without_naming_the_node_or_the_point() {
     assert_eq!(take_orders(&park), (0..12).map(sold).collect::<Vec<_>>());
     for line in [
         "buy 5度 --price 30分 --at 明天11:00-11:30 --per-interval",
-        "order place --side buy --quantity 5kWh --limit 0.3 --interval 明天11:00 --intervals 2",
+        "buy 10kWh --price 0.3 --at 明天11:00 --intervals 2",
     ] {
         ask(&park, line);
         let bought = [ELEVEN, ELEVEN + 1].map(|at| json!([2, at, "buy", 5000, 300_000]));
         assert_eq!(take_orders(&park), bought);
     }
+    ask(
+        &park,
+        "buy 5kWh --per-interval --price 0.3 --at 明天23:45 --intervals 2",
+    );
+    let overnight = [ELEVEN + 51, ELEVEN + 52].map(|at| json!([2, at, "buy", 5000, 300_000]));
+    assert_eq!(take_orders(&park), overnight);
     assert_eq!(code(&park, "buy 3Wh --price 0.3 --at 明天11:00-12:00"), 2);
     let buy = "buy 1kWh --price 0.1 --dry-run";
     assert_eq!(ask(&park, buy)["orders"][0]["interval"], ELEVEN - 46);
@@ -207,15 +213,14 @@ fn tenant_sees_the_display_name_and_verification_keeps_the_signed_name() {
     assert_eq!(ask(&park, "bill")["park"], "park");
     let days = ask(&park, "usage --month 2027-02")["days"].take();
     assert_eq!(days.as_array().unwrap().len(), 1);
-    assert_eq!(days, ask(&park, "days --month 2027-02")["days"]);
     ask(&park, "statement explain --interval 2027-02-28T23:30");
 
     let key = park.done("regulator", "key new --no-passphrase").0;
     park.done("desk", &format!("registrar key add {key} --role regulator"));
     park.done("regulator", &format!("login {url}"));
-    park.done("regulator", "log export --out own-export");
-    assert_ne!(code(&park, "log export --out refused"), 0);
-    park.done("desk", "log export --out export");
+    park.done("regulator", "export --out own-export");
+    assert_ne!(code(&park, "export --out refused"), 0);
+    park.done("desk", "export --out export");
     let verdict = ask(
         &park,
         "verify export --policy desk/policy --report report.html",

@@ -7,7 +7,7 @@ use tr::tr;
 use wattle_words::language::translated;
 use wattle_words::terminal::paragraph;
 
-use super::help::{descendants, settings, successor, summary, tree};
+use super::help::{descendants, settings, summary, tree};
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 
@@ -157,7 +157,7 @@ fn write_topics(writer: &mut dyn Write) -> io::Result<()> {
     writeln!(
         writer,
         "{}",
-        tr!("Specialist and superseded commands: wattle commands --all")
+        tr!("Specialist commands: wattle commands --all")
     )
 }
 
@@ -182,12 +182,11 @@ fn write_all(commands: &[(String, &Command)], writer: &mut dyn Write) -> io::Res
         write_topic(topic, commands, writer)?;
         writeln!(writer)?;
     }
-    writeln!(writer, "{}", tr!("Specialist and superseded commands:"))?;
+    writeln!(writer, "{}", tr!("Specialist commands:"))?;
     let is_listed = |path: &str| TOPICS.iter().flat_map(Topic::paths).any(|it| it == path);
     for (path, command) in commands {
         if !is_listed(path) && !command.is_subcommand_required_set() {
-            let purpose = successor(path).unwrap_or_else(|| summary(command));
-            writeln!(writer, "{path:<30}  {purpose}")?;
+            writeln!(writer, "{path:<30}  {}", summary(command))?;
         }
     }
     writeln!(writer)

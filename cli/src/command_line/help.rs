@@ -1,4 +1,4 @@
-//! The help that clap does not derive: the one-screen overview, examples and successors.
+//! The help that clap does not derive: the one-screen overview and the examples.
 
 use clap::Command;
 use tr::tr;
@@ -70,39 +70,8 @@ pub(crate) const EXAMPLES: &[&str] = &[
     "wattle doctor --data-dir /var/lib/wattle --url https://10.0.0.1:8080",
 ];
 
-/// Older spellings, which keep working, and the commands that replace them.
-pub(super) const SUPERSEDED: [(&str, &str); 18] = [
-    ("billing contract", "wattle contract"),
-    ("billing correct", "wattle correct"),
-    ("billing note countersign", "wattle sign"),
-    ("days", "wattle usage"),
-    ("invoice", "wattle bill"),
-    ("log export", "wattle export"),
-    ("log verify", "wattle verify"),
-    ("metering corrections", "wattle billing corrections"),
-    ("metering revise", "wattle correct readings"),
-    ("order cancel", "wattle cancel"),
-    ("order cancel-all", "wattle cancel --all"),
-    ("order list", "wattle orders"),
-    ("order place", "wattle buy, wattle sell"),
-    ("reading submit", "wattle metering read"),
-    ("registrar meter", "wattle metering install"),
-    ("registrar reading correct", "wattle correct reading"),
-    ("treasurer bill demand", "wattle treasurer bill record"),
-    ("treasurer deposits confirm", "wattle sign"),
-];
-
-/// A sentence that names what replaces a command.
-pub(super) fn successor(path: &str) -> Option<String> {
-    let (_, successor) = SUPERSEDED.iter().find(|(old, _)| {
-        path.strip_prefix(old)
-            .is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
-    })?;
-    Some(tr!("Superseded by: {}", successor))
-}
-
-/// Adds the overview and examples, and hides global options and superseded commands from each
-/// command's page. Man pages and completions still have them.
+/// Adds the overview and examples, and hides global options from each command's page. Man pages and
+/// completions still have them.
 pub(crate) fn extend(root: Command) -> Command {
     let overview = overview(&root);
     let options =
@@ -127,14 +96,12 @@ fn with_footer(command: Command, parent: &str, options: &str) -> Command {
     let examples =
         (!lines.is_empty()).then(|| format!("{}\n  {}", tr!("Examples:"), lines.join("\n  ")));
     let own = &path["wattle ".len()..];
-    let footer = match successor(own).or(examples) {
+    let footer = match examples {
         Some(text) => format!("{text}\n\n{options}"),
         None => options.to_owned(),
     };
-    let is_hidden = command.is_hide_set() || SUPERSEDED.iter().any(|(old, _)| *old == own);
     super::report_file::add_flag(command, own)
         .after_help(footer)
-        .hide(is_hidden)
         .mut_subcommands(|child| with_footer(child, &path, options))
 }
 
@@ -212,7 +179,7 @@ pub(crate) fn tree() -> Command {
     root
 }
 
-/// All commands below `parent` with their paths, such as `order place`, depth first.
+/// All commands below `parent` with their paths, such as `pool set`, depth first.
 pub(crate) fn descendants(parent: &Command) -> Vec<(String, &Command)> {
     let mut all = Vec::new();
     for child in parent.get_subcommands() {

@@ -6,7 +6,7 @@ mod contract;
 pub(crate) mod correct;
 mod documents;
 mod draft;
-mod note;
+pub(super) mod note;
 mod notice;
 mod payment_code;
 mod sharing;
@@ -60,7 +60,6 @@ pub(crate) fn run(
         BillingCommand::Closing { who, format } => {
             online(&mut |park, registry| draft::closing(who, *format, park, registry, output))
         }
-        BillingCommand::Correct(command) => correct::run(command, settings, output),
         BillingCommand::Note(command) => {
             online(&mut |park, registry| note::run(command, park, registry, output))
         }
@@ -97,7 +96,6 @@ pub(crate) fn run(
         BillingCommand::Notice { month, format } => {
             online(&mut |park, registry| notice::run(*month, *format, park, registry, output))
         }
-        BillingCommand::Contract(command) => run_contract(command, settings, output),
     }
 }
 

@@ -48,14 +48,10 @@ pub(crate) fn run(
             billing().and_then(|_| enter_demand(args, &park, &registry, output))
         }
         MeteringCommand::Read(args) => typed_reading::read(args, &park, &registry, output),
-        MeteringCommand::Revise(args) => file::revise(args, &park, &registry, output),
         MeteringCommand::List { sheet: Some(path) } => {
             file::write_sheet(path, &park, &registry, output)
         }
         MeteringCommand::List { sheet: None } => reports::list(billing()?, output),
-        MeteringCommand::Corrections(who) => {
-            billing().and_then(|_| reports::corrections(who, &park, output))
-        }
         MeteringCommand::Losses { month } => {
             reports::losses(*month, &registry, billing()?, &park, output)
         }

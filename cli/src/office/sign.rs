@@ -26,8 +26,10 @@ use wattle_office::review::{self, Effect, Impact, Reviewed};
 use wattle_words::shown;
 use wattle_words::text::printable;
 
+use super::billing::note::countersign;
+use super::treasurer::deposits;
 use crate::shared::changes::replacement;
-use crate::shared::changes::review::{Gate, derived};
+use crate::shared::changes::review::{Consent, Gate, derived};
 use crate::shared::client::accounts;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::shared::client::records::NodeRecords;
@@ -48,6 +50,15 @@ pub(crate) struct SignArgs {
     /// Proceed despite warnings
     #[arg(long, requires = "items")]
     yes: bool,
+    /// Of the item's deposits or credit notes, confirm only this entry from `wattle treasurer
+    /// deposits list`; repeatable
+    #[arg(
+        long = "entry",
+        value_name = "ENTRY",
+        requires = "items",
+        conflicts_with = "discard"
+    )]
+    entries: Vec<u64>,
     /// Ask only about these items, as `wattle setup` does
     #[arg(long, hide = true, value_name = "ITEM", conflicts_with = "items")]
     only: Vec<u64>,
@@ -128,6 +139,9 @@ pub(crate) fn run(
     }
     all.retain(|it| args.items.is_empty() || args.items.contains(&it.number()));
     all.retain(|it| args.only.is_empty() || args.only.contains(&it.number()));
+    if !args.entries.is_empty() {
+        keep_entries(&mut all, &args.entries)?;
+    }
     let is_listing = args.items.is_empty() && !question::is_possible(settings);
     let mut items = Vec::new();
     let mut failure = None;
@@ -167,6 +181,20 @@ pub(crate) fn run(
         }
     })?;
     failure.map_or(Ok(()), Err)
+}
+
+/// Reduces the items to some of their deposits and credit notes.
+fn keep_entries(all: &mut Vec<PendingApproval>, entries: &[u64]) -> Result<(), Failure> {
+    let mut kept = Vec::new();
+    all.retain_mut(|pending| match pending {
+        PendingApproval::Deposits(credits) | PendingApproval::Credits(credits) => {
+            credits.retain(|credit| entries.contains(&credit.entry));
+            kept.extend_from_slice(credits);
+            !credits.is_empty()
+        }
+        _ => true,
+    });
+    deposits::select(kept, entries).map(drop)
 }
 
 impl PendingApproval {
@@ -224,15 +252,6 @@ impl Signer<'_> {
 
     fn review(&self, pending: &PendingApproval, registry: &Registry) -> Result<Item, Failure> {
         let whose = |id| ParticipantLabel::of(registry, id).to_string();
-        let by_command = |words: &str, entries: Vec<u64>, facts| {
-            let entries = entries.iter().map(u64::to_string);
-            let command = words.split(' ').map(str::to_owned).chain(entries).collect();
-            Ok(Review {
-                facts,
-                command,
-                ..Review::default()
-            })
-        };
         let no_meters = BTreeMap::new();
         let office = self.park.office(registry);
         let records = NodeRecords::of_keys(&self.park, registry, Some(&self.key), &no_meters)?;
@@ -242,13 +261,16 @@ impl Signer<'_> {
         let (kind, title, review) = match pending {
             PendingApproval::Deposits(all) | PendingApproval::Credits(all) => {
                 let facts = all.iter().map(|entry| {
-                    (
-                        whose(entry.participant),
-                        format!("{} · {}", shown::amount(entry.amount), entry.reference),
-                    )
+                    let mut text = format!("{} · {}", shown::amount(entry.amount), entry.reference);
+                    if entry.traded {
+                        text += &format!(" · {}", tr!("used for orders"));
+                    }
+                    (whose(entry.participant), text)
                 });
-                let entries = all.iter().map(|it| it.entry).collect();
-                let review = by_command("treasurer deposits confirm", entries, facts.collect());
+                let review = Ok(Review {
+                    facts: facts.collect(),
+                    ..Review::default()
+                });
                 let (kind, title) = match pending {
                     PendingApproval::Credits(_) => {
                         ("credits", tr!("Credit notes that a browser signed"))
@@ -306,12 +328,11 @@ impl Signer<'_> {
                     .with_trial_from(None)
                     .run(|records| review::review(plan, office, records))??;
                 let facts = [&[(whose(note.participant), text)], own.preview()].concat();
-                let review = by_command("billing note countersign", vec![*event], facts).map(
-                    |review: Review| Review {
-                        doubts: own.doubts().iter().map(|it| it.text.clone()).collect(),
-                        ..review
-                    },
-                );
+                let review = Ok(Review {
+                    facts,
+                    doubts: own.doubts().iter().map(|it| it.text.clone()).collect(),
+                    ..Review::default()
+                });
                 reviewed = Some(own);
                 ("countersignature", tr!("Note to countersign"), review)
             }
@@ -399,14 +420,7 @@ impl Signer<'_> {
                 let remedy = tr!("check this, and add --yes if it is correct");
                 return Err(Failure::usage(item.review.doubts.join(" "), remedy));
             }
-            self.sign(
-                item,
-                args.yes
-                    && matches!(
-                        pending,
-                        PendingApproval::Request(_) | PendingApproval::Note(_)
-                    ),
-            )?;
+            self.sign(pending, item, args.yes)?;
         }
         match pending {
             PendingApproval::Request(request) => {
@@ -460,7 +474,7 @@ impl Signer<'_> {
         Ok(())
     }
 
-    fn sign(&self, item: &Item, yes: bool) -> Result<(), Failure> {
+    fn sign(&self, pending: &PendingApproval, item: &Item, yes: bool) -> Result<(), Failure> {
         if let Some(problem) = &item.problem {
             let remedy = tr!(
                 "prepare it again on the page, and run: wattle sign {} --discard",
@@ -474,8 +488,19 @@ impl Signer<'_> {
             words.extend(yes.then(|| "--yes".to_owned()));
             return (self.runner)(&words);
         }
-        // The item was shown, and its doubts were answered.
+
         let registry = self.client.registry()?;
+        match pending {
+            PendingApproval::Deposits(credits) | PendingApproval::Credits(credits) => {
+                return deposits::confirm(credits, &self.park, &registry);
+            }
+            PendingApproval::Note(note) => {
+                return countersign(note, Consent::new(yes, false), &self.park, &registry);
+            }
+            _ => {}
+        }
+
+        // The item was shown, and its doubts were answered.
         let mut output = Output::new(false, io::sink());
         let reviewed = item
             .reviewed

@@ -2,7 +2,7 @@
 
 pub(crate) mod args;
 mod bill_lines;
-mod deposits;
+pub(super) mod deposits;
 mod month;
 mod transfer;
 mod utility_bill;
@@ -56,7 +56,7 @@ pub(crate) fn run(
     let park = Park::open(settings)?;
     let registry = park.registry()?;
     if let TreasurerCommand::Deposits(command) = command {
-        return deposits::run(command, settings, &park, &registry, output);
+        return deposits::run(command, &park, &registry, output);
     }
     let key = park.key(TREASURER_KEY)?;
     let client = park.private_client(key.clone());

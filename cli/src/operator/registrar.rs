@@ -75,9 +75,6 @@ pub(crate) fn run(
         RegistrarCommand::Point(args) => {
             Action::RegisterPoint(point(args, park.next_open(args.from)?, &registry)?)
         }
-        RegistrarCommand::Meter(args) => {
-            return meter_setup::install(args, &park, &registry, output);
-        }
         RegistrarCommand::Key(KeyRegistryCommand::Add {
             public,
             tenant,
@@ -174,7 +171,6 @@ fn link_certificates(
 fn consent(command: &RegistrarCommand) -> Consent {
     use RegistrarRulesCommand::{Certificate, MeterReset, Reading};
     match command {
-        RegistrarCommand::Rules(Reading(ReadingCommand::Correct(args))) => args.consent,
         RegistrarCommand::Rules(Reading(ReadingCommand::Excuse(args))) => args.consent,
         RegistrarCommand::Rules(MeterReset(args)) => args.consent,
         RegistrarCommand::Rules(Certificate(RegistrarCertificateCommand::Link {

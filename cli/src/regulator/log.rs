@@ -1,4 +1,4 @@
-//! `wattle log`: exports, verifies and inspects the ledger.
+//! `wattle export`, `wattle verify` and `wattle log`: copy, verify and inspect the ledger.
 
 pub(crate) mod args;
 mod compare;
@@ -22,9 +22,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     match command {
-        LogCommand::Export(args) => export::run(args, settings, output),
         LogCommand::Verifier { out } => verifier::run(out, output),
-        LogCommand::Verify(args) => verify::run(args, settings, output),
         LogCommand::Compare(args) => compare::run(args, settings, output),
         LogCommand::View(args) => view::run(args, settings, output),
         LogCommand::Tables(args) => tables::run(args, output),

@@ -17,7 +17,7 @@ use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::{Output, ReportFormat};
 
-/// `wattle invoice`.
+/// `wattle bill`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct InvoiceArgs {
     /// Billing month, such as 2026-07 [default: the latest closed month]

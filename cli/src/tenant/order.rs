@@ -1,4 +1,4 @@
-//! `wattle order …`: place, change, cancel and list orders.
+//! The commands that place, change, cancel and list orders.
 
 pub(crate) mod args;
 mod cancel;
@@ -43,33 +43,15 @@ use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::trade_table::{self, order_table, side_text};
-use args::{Limit, OrderCommand, OrderOptions, PlaceArgs, SideArg, TradeArgs};
+use args::{Limit, OrderCommand, OrderOptions, TradeArgs};
 
 pub(crate) fn run(
     command: &OrderCommand,
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let park = Park::open(settings)?;
-    match command {
-        OrderCommand::Place(args) => {
-            let items = items(args, &park, settings)?;
-            let pool = pool_history(&park)?;
-            place(
-                &items,
-                &args.options,
-                &pool,
-                false,
-                &park,
-                &park.registry()?,
-                output,
-            )
-        }
-        OrderCommand::Cancel(args) => cancel(args, &park, output),
-        OrderCommand::Change(args) => change::change(args, &park, output),
-        OrderCommand::CancelAll(args) => cancel::cancel_all(args, &park, output),
-        OrderCommand::List(args) => list(args, &park, output),
-    }
+    let OrderCommand::Change(args) = command;
+    change::change(args, &Park::open(settings)?, output)
 }
 
 /// `wattle buy` and `wattle sell`.
@@ -79,7 +61,15 @@ pub(crate) fn trade(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let count = args.at.map_or(1, |at| at.intervals);
+    let in_range = args.at.map_or(1, |at| at.intervals);
+    if in_range > 1 && args.intervals.is_some() {
+        return Err(Failure::usage(
+            tr!("--intervals cannot be combined with a range in --at"),
+            tr!("give --at only the start, such as 22:00"),
+        ));
+    }
+
+    let count = args.intervals.unwrap_or(in_range);
     let quantities = if args.per_interval || count == 1 {
         vec![args.energy; count.into()]
     } else {
@@ -361,26 +351,6 @@ fn immediate_trades(
     let mut trades = client.trades(participant, from, to)?.trades;
     trades.retain(|trade| orders.contains(&Some(trade.order.clone())));
     Ok(trades)
-}
-
-fn items(
-    args: &PlaceArgs,
-    park: &Park<'_>,
-    settings: &Settings,
-) -> Result<Vec<OrderItem>, Failure> {
-    let first = args.interval.interval(park.clock())?;
-    let point = own_point(args.options.point, settings)?;
-    let item = |later: u16| OrderItem {
-        point,
-        interval: first.plus(u64::from(later)),
-        side: match args.side {
-            SideArg::Buy => Side::Buy,
-            SideArg::Sell => Side::Sell,
-        },
-        quantity: args.quantity,
-        limit: args.limit,
-    };
-    Ok((0..args.intervals).map(item).collect())
 }
 
 fn now(park: &Park<'_>) -> CheckTime {

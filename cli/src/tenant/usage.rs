@@ -11,7 +11,7 @@ use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::{Output, ReportFormat};
 
-/// `wattle days`.
+/// `wattle usage`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct DaysArgs {
     #[command(flatten)]

@@ -1,4 +1,4 @@
-//! `log cut`, and `log verify` on cut exports or from a resume file.
+//! `log cut`, and `verify` on cut exports or from a resume file.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -180,7 +180,6 @@ fn verification_resumes_where_the_last_one_ended() {
     let export = strange.export("export");
     let policy = strange.path("park/policy");
     let words = [
-        "log",
         "verify",
         text(&export),
         "--policy",

@@ -168,7 +168,6 @@ fn recorded_evidence_is_listed_and_can_be_taken_out_of_an_export() {
     let policy = park.path("park/policy");
     let page = park.path("report.html");
     let words = [
-        "log",
         "verify",
         "--json",
         "--report",
@@ -185,7 +184,7 @@ fn recorded_evidence_is_listed_and_can_be_taken_out_of_an_export() {
             .unwrap()
             .contains(&treasurer.public().to_string())
     );
-    let words = ["log", "verify", "--verbose", "--policy"];
+    let words = ["verify", "--verbose", "--policy"];
     let verified = run(&park, &words, &[&policy, &export]).succeeded();
     let key = treasurer.public().to_string();
     wording::check_with(

@@ -82,25 +82,23 @@ fn participant_view_verifies_and_converts_to_that_participants_tables() {
     it.run("log view @export --policy @policy --participant nobody --out @no")
         .assert_error_snapshot(2);
 
-    let ended = it
-        .run("log verify @view --policy @policy --view")
-        .succeeded();
+    let ended = it.run("verify @view --policy @policy --view").succeeded();
     for claim in ["bytes to root", "sequences", "author signatures"] {
         ended.claim(claim, "ok");
     }
     wording::check(ended.claim("replay", "not checked"));
     wording::check_with(wording::lines_with(&ended.stdout, "tenant-2")[0], "2");
     wording::check(wording::last_paragraph(&ended.stdout));
-    let chinese = it.run("log verify @view --policy @policy --view --lang zh");
+    let chinese = it.run("verify @view --policy @policy --view --lang zh");
     let chinese = chinese.succeeded();
     assert!(!chinese.claim("replay", "").is_ascii(), "{chinese:?}");
     wording::check(chinese.claim("replay", ""));
-    it.run("log verify @view --policy @policy")
+    it.run("verify @view --policy @policy")
         .assert_error_snapshot(5);
-    it.run("log verify @export --policy @policy --view")
+    it.run("verify @export --policy @policy --view")
         .reported_with(5, "view");
     let found = it
-        .run("log verify @view --policy @policy --view --json")
+        .run("verify @view --policy @policy --view --json")
         .succeeded()
         .json();
     let report = it.report();
@@ -146,19 +144,19 @@ fn tampered_view_fails_verification() {
     let last = changed.len() - 1;
     changed[last] ^= 1;
     fs::write(&part, &changed).unwrap();
-    it.run("log verify @tampered --policy @policy --view")
+    it.run("verify @tampered --policy @policy --view")
         .failed(5, "bytes to root");
     it.run("log tables @tampered --policy @policy --out @none")
         .assert_error_snapshot(5);
     fs::write(&part, &honest[..last]).unwrap();
-    it.run("log verify @tampered --policy @policy --view")
+    it.run("verify @tampered --policy @policy --view")
         .failed(5, "form");
     fs::write(&part, &honest).unwrap();
     let tile = it.path("tampered/tile/0/000");
     let mut hashes = fs::read(&tile).unwrap();
     hashes[77] ^= 1;
     fs::write(&tile, hashes).unwrap();
-    it.run("log verify @tampered --policy @policy --view")
+    it.run("verify @tampered --policy @policy --view")
         .failed(5, "bytes to root");
 }
 
@@ -439,37 +437,37 @@ fn inconsistent_ledger_copy_exports_its_newest_complete_checkpoint() {
     fs::copy(it.path("older/checkpoint"), kept.join(older.to_string())).unwrap();
     fs::copy(it.path("export/checkpoint"), it.path("mixed/checkpoint")).unwrap();
     fs::copy(it.path("export/checkpoint"), kept.join(newest.to_string())).unwrap();
-    it.run("log verify @mixed --policy @policy")
+    it.run("verify @mixed --policy @policy")
         .assert_error_snapshot(5);
     let copied = it
-        .run("log export --from @mixed --out @whole --json")
+        .run("export --from @mixed --out @whole --json")
         .succeeded()
         .json();
     assert_eq!(copied["size"], older);
-    it.run("log verify @whole --policy @policy").succeeded();
+    it.run("verify @whole --policy @policy").succeeded();
 
     // Once all files of the newer size are present, the older ones do no harm.
     copy(&it.path("export"), &it.path("mixed"));
     fs::write(it.path("mixed/checkpoint.tmp"), "half").unwrap();
     let ended = it
-        .run("log verify @mixed --policy @policy --verbose")
+        .run("verify @mixed --policy @policy --verbose")
         .succeeded();
     let exact = it
-        .run("log verify @export --policy @policy --verbose")
+        .run("verify @export --policy @policy --verbose")
         .succeeded();
     wording::check_with(
         &wording::added(&ended.stdout, &exact.stdout),
         "checkpoint.tmp",
     );
     let copied = it
-        .run("log export --from @mixed --out @newest --json")
+        .run("export --from @mixed --out @newest --json")
         .succeeded()
         .json();
     assert_eq!(copied["size"], newest);
-    it.run("log export --from @mixed --out @whole").succeeded();
-    it.run("log verify @whole --policy @policy --earlier @newest/checkpoint")
+    it.run("export --from @mixed --out @whole").succeeded();
+    it.run("verify @whole --policy @policy --earlier @newest/checkpoint")
         .succeeded();
-    it.run("log export --from @nothing --out @none")
+    it.run("export --from @nothing --out @none")
         .reported_with(1, "checkpoint");
 }
 
@@ -511,15 +509,15 @@ fn export_can_be_fetched_from_a_static_file_server() {
     copy(&it.path("export"), &it.path("served"));
     // A partial bundle may be gone once the full one is there.
     let url = serve(it.path("served"));
-    let line = format!("log export --from {url} --out @fetched");
+    let line = format!("export --from {url} --out @fetched");
     it.run(&line).succeeded();
-    it.run("log verify @fetched --policy @policy").succeeded();
+    it.run("verify @fetched --policy @policy").succeeded();
     fs::remove_file(it.path("served/tile/entries/000")).unwrap();
-    let line = format!("log export --from {url} --out @lacking");
+    let line = format!("export --from {url} --out @lacking");
     it.run(&line).failed(1, "tile/entries/000");
-    let line = format!("log export --from {url}/elsewhere --out @lacking");
+    let line = format!("export --from {url}/elsewhere --out @lacking");
     it.run(&line).assert_error_snapshot(1);
-    let line = format!("log export --from {url} --url {url} --out @lacking");
+    let line = format!("export --from {url} --url {url} --out @lacking");
     it.run(&line).reported_with(2, "--from --url");
 }
 

@@ -58,15 +58,14 @@ fn park_can_be_founded_with_the_rules_of_the_first_release() {
         "--no-passphrase",
         "--rules",
         "none",
-        "--retail-flat",
-        "0.65",
         "--node",
     ];
     wattle(&folder, &[&words[..], &[record.to_str().unwrap()]].concat()).succeeded();
     let genesis = Genesis::parse(&fs::read(folder.join("genesis")).unwrap()).unwrap();
     assert_eq!((genesis.body().version, genesis.rules()), (0, &[][..]));
-    // The valley price of that tariff is 0.26.
-    assert_eq!(genesis.body().terms.export, Price(250_000));
+    // The export price stays one fen below the lowest retail price.
+    let lowest = genesis.body().tariffs[0].1.price_min().unwrap();
+    assert_eq!(genesis.body().terms.export, Price(lowest.0 - 10_000));
 }
 
 #[test]
@@ -130,7 +129,7 @@ fn invalid_founding_creates_no_files() {
             2,
             "none",
         ),
-        (&["--node", record, "--retail-flat", "99"], 2, "0 100"),
+        (&["--node", record, "--published", "atlantis/10kV"], 2, ""),
         (
             &["--node", "/nonexistent/node.json"],
             1,

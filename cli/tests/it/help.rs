@@ -38,19 +38,11 @@ fn command_list_includes_what_the_overview_omits() {
         .collect();
     assert!(topic("meters").contains("reading import "), "{listed}");
     assert!(topic("trading").contains("orders "), "{listed}");
-    assert!(!listed.contains("order place "), "{listed}");
-    let help = wattle(home.path(), &["order", "place", "--help"])
-        .succeeded()
-        .stdout;
-    assert!(
-        help.contains("Superseded by: wattle buy, wattle sell"),
-        "{help}"
-    );
     let text = wattle(home.path(), &["commands", "--all"])
         .succeeded()
         .stdout;
     let json = wattle(home.path(), &["commands", "--json"]).json();
-    for path in ["invoice", "manual", "registrar key lift-freeze"] {
+    for path in ["price-index", "manual", "registrar key lift-freeze"] {
         assert!(text.contains(&format!("\n{path} ")), "{path}");
         assert!(json.as_array().unwrap().contains(&path.into()), "{path}");
     }

@@ -45,10 +45,7 @@ impl Fixture {
     fn run(&self, line: &str) -> CommandOutput {
         let mut command = command(self.0.path());
         command.current_dir(self.0.path()).args(line.split(' '));
-        if !["--policy", "--trust", "log export"]
-            .iter()
-            .any(|word| line.contains(word))
-        {
+        if !line.starts_with("export ") && !line.contains("--policy") && !line.contains("--trust") {
             command.args(["--policy", "policy"]);
         }
         command_output(command.output().unwrap())
@@ -63,7 +60,7 @@ impl Fixture {
     }
 
     fn verdict(&self, line: &str, code: i32) -> Value {
-        let ended = self.run(&format!("log verify {line} --json"));
+        let ended = self.run(&format!("verify {line} --json"));
         assert_eq!(ended.code, code, "{ended:?}");
         ended.json().as_array_mut().unwrap().pop().unwrap()
     }
@@ -364,10 +361,10 @@ fn policy_checkpoint_and_resume_files_inside_an_export_are_not_trusted() {
     fs::copy(desk.path("kept"), desk.path("full/kept")).unwrap();
     std::os::unix::fs::symlink("../policy", desk.path("full/link")).unwrap();
     for line in [
-        "log verify full --policy full/tile/policy",
-        "log verify full --policy full/link",
-        "log verify full --resume full/kept",
-        "log verify full --earlier full/checkpoint",
+        "verify full --policy full/tile/policy",
+        "verify full --policy full/link",
+        "verify full --resume full/kept",
+        "verify full --earlier full/checkpoint",
         "log cut full --after 900 --out cut --policy full/tile/policy",
         "log tables full --out tables --policy full/tile/policy",
         "log next-policy full --policy full/tile/policy",
@@ -381,7 +378,7 @@ fn policy_checkpoint_and_resume_files_inside_an_export_are_not_trusted() {
     overridden
         .current_dir(desk.0.path())
         .env("WATTLE_TRUST_EXPORT_FILES", "1");
-    let words = "log verify full --policy full/tile/policy --resume kept".split(' ');
+    let words = "verify full --policy full/tile/policy --resume kept".split(' ');
     command_output(overridden.args(words).output().unwrap()).succeeded();
 
     // A resumed verification must not leave a cut's opening state unchecked.

@@ -179,7 +179,7 @@ fn increments_are_accepted_in_any_order_and_a_gap_is_reported_as_incomplete() {
         monitor.export("park", &DAY, sizes[number]);
         monitor
             .run(&format!(
-                "log export --from park --out inbox/{number}.zip --since {}",
+                "export --from park --out inbox/{number}.zip --since {}",
                 sizes[number - 1]
             ))
             .succeeded();

@@ -18,7 +18,7 @@ fn run(line: &str) -> CommandOutput {
 
 #[test]
 fn invalid_registrar_arguments_are_rejected_with_the_reason() {
-    let reading = "registrar reading correct --meter 1 --interval #9 --register";
+    let reading = "correct reading --meter 1 --at #9 --register";
     for (line, values) in [
         ("registrar rules activate magic", "final-runs"),
         ("registrar certificate policy", "--cn"),
@@ -64,8 +64,7 @@ fn invalid_registrar_arguments_are_rejected_with_the_reason() {
     }
 }
 
-const ORDER: &str =
-    "order place --point 1 --interval #9 --side buy --quantity 12.5kWh --limit 0.65";
+const ORDER: &str = "buy 12.5kWh --point 1 --at #9 --price 0.65";
 
 #[test]
 fn invalid_tenant_arguments_are_rejected_with_the_reason() {
@@ -76,6 +75,10 @@ fn invalid_tenant_arguments_are_rejected_with_the_reason() {
             "--fill-or-kill",
         ),
         (&format!("{ORDER} --minimum 5"), "5"),
+        (
+            "buy 5kWh --price 0.65 --at 11:00-12:00 --intervals 8",
+            "--intervals",
+        ),
         (&format!("order change {id}"), "--quantity"),
         ("order change 7 --quantity 5kWh --limit 1", "7"),
         ("delegate add --key-file new.pem --until #99", "--day-money"),

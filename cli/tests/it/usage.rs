@@ -29,18 +29,18 @@ fn new_computer_is_welcomed_without_an_error_and_keeps_the_exit_code() {
 fn invalid_arguments_are_a_usage_error_and_create_no_files() {
     let folder = tempfile::tempdir().unwrap();
     let data_dir = folder.path().join("data");
-    let order = "order place --point 1 --side buy --interval 2026-11-24T10:00 --limit 0.65";
+    let order = "buy --point 1 --at 2026-11-24T10:00 --price 0.65";
     let rows = [
         ("--frobnicate balance", "--frobnicate"),
         ("frobnicate", "frobnicate"),
         ("balance", ""),
         ("balance --url ftp://127.0.0.1:1", "ftp://127.0.0.1:1"),
-        (&format!("{order} --quantity 1.0001kWh"), "1.0001kWh"),
+        (&format!("{order} 1.0001kWh"), "1.0001kWh"),
         (
-            &format!("{order} --quantity 99999999999999999999Wh"),
+            &format!("{order} 99999999999999999999Wh"),
             "99999999999999999999Wh",
         ),
-        (&format!("{order} --quantity -5kWh"), "-5kWh"),
+        (&format!("{order} -- -5kWh"), "-5kWh"),
         ("book --interval 2026-11-24T10:01", "2026-11-24T10:01"),
         ("key new --no-input", "--passphrase-file"),
         ("park init", "--node"),
@@ -58,8 +58,8 @@ fn help_at_every_level_goes_to_stdout_and_succeeds() {
     for line in [
         "--help",
         "park init --help",
-        "order place -h",
-        "help log verify",
+        "order change -h",
+        "help log compare",
         "--version",
     ] {
         let words: Vec<&str> = line.split_whitespace().collect();

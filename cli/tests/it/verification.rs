@@ -1,4 +1,4 @@
-//! `log verify`: valid exports pass, and others exit with 5 and name the failure.
+//! `verify`: valid exports pass, and others exit with 5 and name the failure.
 
 use std::fs;
 use std::path::Path;
@@ -36,7 +36,6 @@ fn verify(park: &Park, export: &Path, extra: &[&str]) -> CommandOutput {
 
 fn verify_by(park: &Park, export: &Path, policy: &Path, extra: &[&str]) -> CommandOutput {
     let words = [
-        "log",
         "verify",
         export.to_str().unwrap(),
         "--policy",
@@ -118,9 +117,7 @@ fn forged_amount_is_reported_with_its_entry_and_correct_value() {
     let forged = path("forged");
     let policy = path("policy");
     let report = path("report.html");
-    let words = [
-        "log", "verify", &forged, "--policy", &policy, "--report", &report,
-    ];
+    let words = ["verify", &forged, "--policy", &policy, "--report", &report];
     let ended = wattle(folder.path(), &words).assert_error_snapshot(5);
     let finding = wording::paragraph_with(&ended.stdout, "wattle statement explain --export");
     let Ok(Entry::Derived {
@@ -150,7 +147,7 @@ fn forged_amount_is_reported_with_its_entry_and_correct_value() {
 
     // Totals are shown only for an export that verifies.
     let details = |export: &str| {
-        let words = ["log", "verify", export, "--policy", &policy, "--verbose"];
+        let words = ["verify", export, "--policy", &policy, "--verbose"];
         wattle(folder.path(), &words)
     };
     let honest = details(&path("export")).succeeded();
@@ -180,8 +177,8 @@ fn verification_report_is_available_in_chinese() {
     let policy = path("policy");
     let report = path("report.html");
     let words = [
-        "--lang", "zh", "log", "verify", &export, "--policy", &policy, "--month", "2026-07",
-        "--report", &report,
+        "--lang", "zh", "verify", &export, "--policy", &policy, "--month", "2026-07", "--report",
+        &report,
     ];
     let ended = wattle(folder.path(), &words).succeeded();
     let verdict = wording::first_paragraph(&ended.stdout);
@@ -198,9 +195,7 @@ fn verification_report_is_available_in_chinese() {
     let labels: Vec<&str> = labels.map(|it| it.split_once('>').unwrap().1).collect();
     assert!(labels.iter().all(|label| !label.is_ascii()), "{labels:?}");
     wording::check(&labels.join(" | "));
-    let words = [
-        "log", "verify", &export, "--policy", &policy, "--month", "2026-06",
-    ];
+    let words = ["verify", &export, "--policy", &policy, "--month", "2026-06"];
     wattle(folder.path(), &words).assert_error_snapshot(5);
 }
 

@@ -166,7 +166,6 @@ fn witness_checkpoint_is_compared_with_an_export_offline() {
         fs::write(&path, view.to_string()).unwrap();
         let policy = park.path("park/policy");
         let words = [
-            "log",
             "verify",
             export.to_str().unwrap(),
             "--policy",

@@ -11,11 +11,6 @@ use wattle_words::{message, shown};
 
 use crate::period::period_text;
 
-/// The number of events. One event can affect several points.
-pub fn count(corrections: &[MeteringCorrection]) -> usize {
-    corrections.chunk_by(|a, b| a.event == b.event).count()
-}
-
 /// The number and value of all corrections, if the park uses the billing rules.
 pub fn summary(coverage: &Coverage) -> Option<String> {
     if coverage.corrections.is_none()

@@ -52,10 +52,7 @@ pub(crate) enum BillingCommand {
         #[arg(long, value_enum, default_value_t = PageFormat::Text)]
         format: PageFormat,
     },
-    /// Recalculate closed months with corrected inputs and issue notes for the differences
-    #[command(subcommand)]
-    Correct(super::correct::args::CorrectCommand),
-    /// Issue, countersign and reverse debit and credit notes
+    /// Issue, list and reverse debit and credit notes
     #[command(subcommand)]
     Note(NoteCommand),
     /// List the corrections, notes and disputes that affect your bills
@@ -94,9 +91,6 @@ pub(crate) enum BillingCommand {
         #[arg(long, value_enum, default_value_t = PageFormat::Text)]
         format: PageFormat,
     },
-    /// Manage pay-as-produced solar contracts
-    #[command(subcommand)]
-    Contract(ContractCommand),
 }
 
 #[derive(Debug, ClapArgs)]
@@ -156,13 +150,6 @@ pub(crate) enum NoteCommand {
         /// The reason, which tenants and the regulator see
         #[arg(long)]
         reason: String,
-        #[command(flatten)]
-        consent: Consent,
-    },
-    /// Countersign and post pending notes as the registrar
-    Countersign {
-        /// Entries of the pending notes [default: all, after confirmation]
-        entries: Vec<u64>,
         #[command(flatten)]
         consent: Consent,
     },

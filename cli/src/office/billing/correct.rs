@@ -3,7 +3,7 @@
 pub(crate) mod args;
 mod check;
 pub(super) mod inputs;
-
+mod range;
 mod request;
 
 use tr::tr;
@@ -13,6 +13,7 @@ use wattle_formats::hash::sha256;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::MeterId;
 use wattle_formats::registration::Role;
+use wattle_market::interval::DeliveryInterval;
 use wattle_office::plan::reading::{self, ReadingRequest};
 
 use super::note::{self, Office};
@@ -36,6 +37,11 @@ pub(crate) fn run(
     }
     let park = Park::open(settings)?;
     let registry = park.registry()?;
+    if let CorrectCommand::Readings(args) = command
+        && (args.from.is_some() || args.until.is_some())
+    {
+        return range::replace(args, &park, &registry, output);
+    }
     if let CorrectCommand::Reading {
         meter,
         at,
@@ -43,10 +49,10 @@ pub(crate) fn run(
         band,
         options,
     } = command
-        && let Some(key) = key_without_notes(&park, &registry)?
+        && let time = at.interval(park.clock())?
+        && let Some(key) = key_without_notes(MeterId(*meter), time, &park, &registry)?
     {
-        let mut request =
-            ReadingRequest::new(MeterId(*meter), at.interval(park.clock())?, Some(*register));
+        let mut request = ReadingRequest::new(MeterId(*meter), time, Some(*register));
         request.is_correction = true;
         request.reason = Some(options.reason.clone());
         for (band, register) in band {
@@ -64,10 +70,22 @@ pub(crate) fn run(
     correct(command, &park, &registry, output)
 }
 
-/// The key, if it can only replace a reading of an open month. That holds in a park without the
-/// billing rules, and for a meter reader, who may not see the bills.
-fn key_without_notes(park: &Park<'_>, registry: &Registry) -> Result<Option<SigningKey>, Failure> {
-    if registry.billing.is_none() {
+/// The key, if it can only replace a reading of an open month. That holds for a reading that the
+/// billing rules do not cover, and for a meter reader, who may not see the bills.
+fn key_without_notes(
+    meter: MeterId,
+    time: DeliveryInterval,
+    park: &Park<'_>,
+    registry: &Registry,
+) -> Result<Option<SigningKey>, Failure> {
+    // A reading that is not after the meter's start stands for its opening register.
+    let meters = registry.meters.iter().map(|meter| (meter.id, meter.from));
+    let main = registry.boundary.iter().map(|meter| (meter.id, meter.from));
+    let has_started = meters
+        .chain(main)
+        .any(|(id, from)| id == meter && from < time);
+    let billing = registry.billing.as_ref();
+    if billing.is_none_or(|billing| has_started && time < billing.from) {
         return park.key(REGISTRAR_KEY).map(Some);
     }
 

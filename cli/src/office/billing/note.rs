@@ -28,7 +28,6 @@ use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::shared::files::{folder, secret};
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::{Output, PageFormat};
-use crate::shared::terminal::question;
 
 /// The largest supporting document.
 const EVIDENCE_BYTES_MAX: u64 = 256 << 20;
@@ -116,9 +115,6 @@ pub(super) fn run(
                 reason,
             )?];
             office.issue_manual(&notes, *consent, output)
-        }
-        NoteCommand::Countersign { entries, consent } => {
-            countersign(entries, *consent, park, registry, output)
         }
         NoteCommand::Cancel { entry } => {
             let key = park.first_key(&[REGISTRAR_KEY, TREASURER_KEY])?;
@@ -269,44 +265,29 @@ pub(super) fn print(
     output.print(&value, |writer| writeln!(writer, "{outcome}"))
 }
 
-fn countersign(
-    entries: &[u64],
+/// Shows a pending note's lines, and posts it with the registrar's key.
+pub(in crate::office) fn countersign(
+    pending: &PendingNote,
     consent: Consent,
     park: &Park<'_>,
     registry: &Registry,
-    output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(REGISTRAR_KEY)?;
-    let client = park.private_client(key.clone());
-    let mut notes = Notes::fetch(&client, None)?;
-    notes.posted.clear();
-    notes
-        .pending
-        .retain(|own| entries.is_empty() || entries.contains(&own.event));
-    let found: Vec<u64> = notes.pending.iter().map(|own| own.event).collect();
-    if !entries.iter().all(|entry| found.contains(entry)) {
-        return Err(Rejection::UnknownNote.into());
-    }
-    notes.document(registry).write_text(&mut io::stderr())?;
-    let notes: Vec<Note> = notes.pending.into_iter().map(|own| own.note).collect();
-    let plan = Plan::of(planner::countersignatures(&found));
-    let gate = Gate::with_key(park, registry, consent, key.clone())
-        .with_question(tr!("Sign these notes?"));
-    let Some(actions) = gate.confirm(plan, output)? else {
-        return print(&notes, None, &tr!("nothing was signed"), output);
-    };
-    if entries.is_empty()
-        && !found.is_empty()
-        && !consent.yes
-        && !question::is_possible(park.settings)
-    {
-        return Err(Failure::usage(
-            tr!("this posts all the notes above"),
-            tr!("check this, and add --yes if it is correct"),
-        ));
-    }
-    let outcome = post(actions, &key, park)?;
-    print(&notes, Some(&[]), &outcome, output)
+    let mut document = Document::new(tr!("Debit and credit notes: {}", 1));
+    let label = tr!("Pending entry {}", pending.event);
+    append_all(
+        &mut document,
+        [(label, &pending.note)].into_iter(),
+        registry,
+    );
+    document.write_text(&mut io::stderr())?;
+
+    let plan = Plan::of(planner::countersignatures(&[pending.event]));
+    let actions = Gate::with_key(park, registry, consent, key.clone())
+        .with_question(tr!("Sign these notes?"))
+        .confirm(plan, &mut Output::new(false, io::stderr()))?;
+    inform!("{}", post(actions.unwrap_or_default(), &key, park)?);
+    Ok(())
 }
 
 /// Countersigns pending notes and describes the outcome.

@@ -12,7 +12,6 @@ use crate::shared::arguments::time_argument::Moment;
 use crate::shared::changes::adoption::AnswerArgs;
 use crate::shared::changes::meter_setup::args::{AmendArgs, MeterArgs, band_register};
 use crate::shared::changes::review::Consent;
-use crate::shared::client::park::WhoArgs;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum MeteringCommand {
@@ -37,8 +36,6 @@ pub(crate) enum MeteringCommand {
     Amend(AmendArgs),
     /// Submit total and time-of-use registers as displayed
     Read(ReadArgs),
-    /// Replace a range of one meter's readings from a file, atomically
-    Revise(ReviseArgs),
     /// Enter the maximum demand of a point with estimated intervals
     Demand(DemandArgs),
     /// List meters with their attributes
@@ -47,8 +44,6 @@ pub(crate) enum MeteringCommand {
         #[arg(long, value_name = "FILE")]
         sheet: Option<PathBuf>,
     },
-    /// List the corrections that affect a tenant's bills
-    Corrections(WhoArgs),
     /// Compare the main meter with all other meters
     Losses {
         /// Billing month, such as 2026-07
@@ -74,30 +69,9 @@ pub(crate) struct ReadArgs {
     /// Accept time-of-use registers that do not add up to the total
     #[arg(long)]
     pub(crate) allow_mismatch: bool,
-    #[command(flatten)]
-    pub(crate) consent: Consent,
-}
-
-#[derive(Debug, ClapArgs)]
-pub(crate) struct ReviseArgs {
-    /// The correct readings of one meter. Without a file, the range is only cleared
-    #[arg(required_unless_present_all = ["from", "until"])]
-    pub(crate) file: Option<PathBuf>,
-    /// Meter ID
-    #[arg(long, value_name = "ID")]
-    pub(crate) meter: u32,
-    /// Replace readings after this time [default: from the file's first]
-    #[arg(long, value_name = "TIME")]
-    pub(crate) from: Option<Moment>,
-    /// Replace readings up to this time [default: the file's last]
-    #[arg(long, value_name = "TIME")]
-    pub(crate) until: Option<Moment>,
-    /// How to interpret the file, as for `reading import` (repeatable)
-    #[arg(long = "as", value_name = "WORD")]
-    pub(crate) words: Vec<String>,
-    /// The reason, which tenants and the regulator see
-    #[arg(long)]
-    pub(crate) reason: String,
+    /// Record the value as an interval meter's own, and not as read by a person
+    #[arg(long, conflicts_with = "band")]
+    pub(crate) automatic: bool,
     #[command(flatten)]
     pub(crate) consent: Consent,
 }

@@ -1,4 +1,4 @@
-//! `wattle reading …`: enters meter readings by hand or from files.
+//! `wattle reading …`: imports meter readings from files.
 
 pub(crate) mod args;
 mod demand;
@@ -9,7 +9,6 @@ mod profile;
 mod remedy;
 mod watch;
 
-use super::typed_reading;
 use crate::shared::client::park::Park;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
@@ -22,9 +21,6 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     match command {
-        MeterReadingCommand::Submit(args) => {
-            typed_reading::submit(args, &Park::open(settings)?, output)
-        }
         MeterReadingCommand::Import(args) => import::run(args, &Park::open(settings)?, output),
         MeterReadingCommand::Watch(args) => watch::run(args, settings),
     }

@@ -6,13 +6,13 @@ use wattle_checks::energy_balance::USUAL_LOSSES_BP;
 use wattle_client::api::{RegisteredBilling, Registry};
 use wattle_formats::registration::{MeterId, MeterKind, Metering};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
-use wattle_verdict::corrections::{describe, ratio_text};
+use wattle_verdict::corrections::ratio_text;
+use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 use wattle_words::text::printable;
-use wattle_words::{message, shown};
 
-use crate::shared::client::park::{Park, WhoArgs};
+use crate::shared::client::park::Park;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 
@@ -65,23 +65,6 @@ pub(super) fn list(billing: &RegisteredBilling, output: &mut Output<'_>) -> Resu
         ]);
     }
     output.print(billing, |writer| table.write(writer, &tr!("no meters")))
-}
-
-pub(super) fn corrections(
-    who: &WhoArgs,
-    park: &Park<'_>,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    let (client, participant) = crate::shared::changes::billing_rules::reader(who, park)?;
-    let all = client.corrections(participant)?.metering;
-    output.print(&all, |writer| {
-        paragraph(
-            writer,
-            &message!("correction.count", wattle_verdict::corrections::count(&all)),
-        )?;
-        all.iter()
-            .try_for_each(|one| paragraph(writer, &describe(one, park.offset())))
-    })
 }
 
 pub(super) fn losses(

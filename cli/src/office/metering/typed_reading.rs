@@ -1,8 +1,7 @@
-//! `wattle metering read` and `wattle reading submit`: one typed register.
+//! `wattle metering read`: one typed register.
 
-use serde::Serialize;
 use tr::tr;
-use wattle_client::api::{EventOutcome, Registry};
+use wattle_client::api::Registry;
 use wattle_formats::event::{Reading, SignedEvent};
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::MeterId;
@@ -12,8 +11,6 @@ use wattle_office::plan::Plan;
 use wattle_office::plan::reading::{self, ReadingRequest};
 
 use super::args::ReadArgs;
-use super::reading::args::SubmitArgs;
-use crate::shared::changes::review;
 use crate::shared::changes::review::Gate;
 use crate::shared::client::park::Park;
 use crate::shared::client::records::with_records;
@@ -36,18 +33,15 @@ pub(super) fn read(
         crate::shared::changes::billing_rules::installed_meter(billing, args.meter)?;
     }
     let key = park.reading_key(meter)?;
-    if registry.billing.is_none() {
-        is_submitted(
-            meter,
-            Reading {
-                interval: time.minus(1),
-                register: args.register,
-            },
-            &key,
-            park,
-        )?;
+    if args.automatic || registry.billing.is_none() {
+        let reading = Reading {
+            interval: time.minus(1),
+            register: args.register,
+        };
+        check_consistent(meter, reading, &key, park)?;
     }
     let mut request = ReadingRequest::new(meter, time, Some(args.register));
+    request.is_automatic = args.automatic;
     for (band, register) in &args.band {
         request.bands[*band] = Some(*register);
     }
@@ -76,87 +70,6 @@ fn plan(
     Ok(plan)
 }
 
-/// A reading and its outcome. There is no outcome if it was submitted earlier, or in a dry run.
-#[derive(Debug, Serialize)]
-struct SubmittedReading<'a> {
-    meter: MeterId,
-    #[serde(flatten)]
-    reading: Reading,
-    #[serde(flatten)]
-    outcome: Option<&'a EventOutcome>,
-}
-
-pub(super) fn submit(
-    args: &SubmitArgs,
-    park: &Park<'_>,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    let meter = MeterId(args.meter);
-    let registry = park.registry()?;
-    let now = park.office(&registry).now;
-    let shown_at = args
-        .at
-        .map_or(Ok(now), |moment| moment.interval(park.clock()))?;
-    if shown_at > now {
-        return Err(Failure::usage(
-            tr!("{} is in the future", park.interval_text(shown_at)),
-            tr!("specify the time at which the meter was read"),
-        ));
-    }
-    let reading = Reading {
-        interval: shown_at.minus(1),
-        register: args.register,
-    };
-    // With `--json`, skip this check, so that a script gets the ledger's own outcome.
-    let mut meters = registry.meters.iter().filter(|_| !output.is_json());
-    let counted = meters.find(|known| known.id == meter);
-    if let Some(from) = counted
-        .map(|known| known.from)
-        .filter(|from| reading.interval < *from)
-    {
-        let first = park.interval_text(from.next());
-        let from = park.interval_text(from);
-        return Err(Failure::new(
-            Exit::Refused,
-            tr!(
-                "meter {meter} starts at {from}, and its opening reading is already registered",
-                meter,
-                from
-            ),
-            tr!("submit a reading taken at {first} or later", first),
-        ));
-    }
-    let key = park.reading_key(meter)?;
-    let text = tr!(
-        "meter {meter} at {0}: {1}",
-        park.interval_text(shown_at),
-        reading.register,
-        meter
-    );
-    let mut submitted = SubmittedReading {
-        meter,
-        reading,
-        outcome: None,
-    };
-    // A pending reading is sent again with the rest of the outbox.
-    if is_submitted(meter, reading, &key, park)? {
-        let advice = tr!("already submitted; if it is still pending, run: wattle outbox resend");
-        return output.print(&submitted, |writer| writeln!(writer, "{text}\n{advice}"));
-    }
-    let mut request = ReadingRequest::new(meter, shown_at, Some(args.register));
-    request.is_automatic = true;
-    let plan = plan(&request, args.register, &key, park, &registry)?;
-    let Some(recorded) = Gate::with_key(park, &registry, args.consent, key).sign(plan, output)?
-    else {
-        return review::print_preview(&submitted, output);
-    };
-    submitted.outcome = Some(&recorded.outcome);
-    output.print(&submitted, |writer| {
-        writeln!(writer, "{text}\n{}", recorded.staged_text())
-    })?;
-    recorded.check()
-}
-
 /// A meter's readings that are signed and still in the outbox.
 pub(super) fn waiting(
     park: &Park<'_>,
@@ -177,13 +90,13 @@ pub(super) fn waiting(
         .collect())
 }
 
-/// Whether this reading is recorded or pending. Another value for its time is a failure.
-fn is_submitted(
+/// Fails if another value is recorded or pending for the time of this reading.
+fn check_consistent(
     meter: MeterId,
     reading: Reading,
     key: &SigningKey,
     park: &Park<'_>,
-) -> Result<bool, Failure> {
+) -> Result<(), Failure> {
     let pending = waiting(park, meter, key)?
         .into_iter()
         .rfind(|it| it.interval == reading.interval);
@@ -199,7 +112,7 @@ fn is_submitted(
         Some(register) if register != reading.register => {
             Err(contradiction(meter, register, reading, park))
         }
-        known => Ok(known.is_some()),
+        _ => Ok(()),
     }
 }
 

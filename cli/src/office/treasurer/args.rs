@@ -2,10 +2,8 @@
 
 use crate::shared::changes::review::Consent;
 use clap::{Args as ClapArgs, Subcommand};
-use wattle_formats::metering::BandWindow;
 use wattle_market::interval::LocalMonth;
-use wattle_market::units::{Money, Price, WattHours};
-use wattle_office::values;
+use wattle_market::units::{Money, WattHours};
 use wattle_reports::payment::Date;
 use wattle_words::amount;
 
@@ -14,18 +12,6 @@ use wattle_words::amount;
 pub(crate) enum DepositsCommand {
     /// List the deposits and credit notes that await confirmation
     List,
-    /// Confirm a browser's deposits and credit notes, so that they can be paid out
-    Confirm {
-        /// Entries from the list
-        #[arg(value_name = "ENTRY", required_unless_present = "all")]
-        entries: Vec<u64>,
-        /// Show all unconfirmed deposits and ask to confirm them
-        #[arg(long, conflicts_with = "entries")]
-        all: bool,
-        /// Do not ask for confirmation
-        #[arg(long)]
-        yes: bool,
-    },
     /// Reverse deposits that the bank never received
     Reverse {
         /// Entries from the list
@@ -61,11 +47,6 @@ pub(crate) enum BillCommand {
     /// allocated by how far each point exceeded its own contract. Requires `wattle registrar grid
     /// set`.
     Lines(BillLinesArgs),
-    /// Record a utility bill's maximum demand and time-of-use totals, also after the close
-    ///
-    /// They change no bill. They show whether a tenant's demand price or hours exceed the
-    /// utility's.
-    Demand(BillDemandArgs),
     /// Reverse the postings of an incorrectly recorded bill
     Reverse {
         /// Billing month, such as 2026-07
@@ -131,33 +112,6 @@ pub(crate) struct BillRecordArgs {
     /// Reason for replacing values, which tenants and the regulator see
     #[arg(long)]
     pub(crate) reason: Option<String>,
-
-    #[command(flatten)]
-    pub(crate) consent: Consent,
-}
-
-/// `wattle treasurer bill demand`.
-#[derive(Debug, ClapArgs)]
-pub(crate) struct BillDemandArgs {
-    /// Billing month, such as 2026-07
-    #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
-    pub(crate) month: LocalMonth,
-
-    /// The park's maximum demand on the bill, such as 520kW
-    #[arg(long, value_name = "POWER", value_parser = amount::power)]
-    pub(crate) power: u32,
-
-    /// The utility's demand price, in CNY/kW; 0 if the bill has no demand charge
-    #[arg(long, value_name = "CNY", value_parser = amount::price)]
-    pub(crate) price: Price,
-
-    /// The bill's energy in one band, such as valley=81240kWh (repeatable)
-    #[arg(long, value_name = "BAND=ENERGY", value_parser = values::band_register)]
-    pub(crate) band: Vec<(usize, WattHours)>,
-
-    /// The utility's hours of a band, such as peak=08:00-11:00; other hours are flat (repeatable)
-    #[arg(long, value_name = "BAND=HOURS", value_parser = values::window, requires = "band")]
-    pub(crate) window: Vec<BandWindow>,
 
     #[command(flatten)]
     pub(crate) consent: Consent,
@@ -237,7 +191,7 @@ pub(crate) enum DefaultCommand {
 pub(crate) enum TreasurerCommand {
     /// Record a participant's deposit
     Deposit(TransferArgs),
-    /// Confirm or reverse deposits that were entered in a browser
+    /// List or reverse deposits that were entered in a browser
     #[command(subcommand)]
     Deposits(DepositsCommand),
     /// Record a payout to a participant

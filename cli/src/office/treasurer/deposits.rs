@@ -1,5 +1,5 @@
-//! `wattle treasurer deposits …`: confirms the deposits and credit notes that a browser signed,
-//! or reverses such a deposit.
+//! Lists and confirms the deposits and credit notes that a browser signed, or reverses such a
+//! deposit.
 
 use std::io::{self, Write};
 
@@ -9,6 +9,7 @@ use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::{Registry, UnconfirmedDeposits};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::Action;
+use wattle_formats::keys::SigningKey;
 use wattle_formats::limits::ITEMS_MAX;
 use wattle_office::plan::Plan;
 use wattle_office::plan::{self, payout};
@@ -21,11 +22,8 @@ use super::args::DepositsCommand;
 use crate::shared::changes::review::{self, Consent, Gate};
 use crate::shared::client::accounts;
 use crate::shared::client::park::{Park, TREASURER_KEY};
-use crate::shared::client::records::explain_missing_route;
-use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::{Output, short};
-use crate::shared::terminal::question;
 
 #[derive(Serialize)]
 struct UnconfirmedCredits<'a> {
@@ -37,78 +35,69 @@ struct UnconfirmedCredits<'a> {
 
 pub(super) fn run(
     command: &DepositsCommand,
-    settings: &Settings,
     park: &Park<'_>,
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let key = match command {
-        DepositsCommand::List => park.reader_key()?,
-        _ => park.key(TREASURER_KEY)?,
-    };
-    let client = park.private_client(key.clone());
-    let found = explain_missing_route(client.unconfirmed_deposits())?;
+    match command {
+        DepositsCommand::List => list(park, registry, output),
+        DepositsCommand::Reverse { entries, consent } => {
+            let key = park.key(TREASURER_KEY)?;
+            let found = park.private_client(key.clone()).unconfirmed_deposits()?;
+            let chosen = select(found.deposits, entries)?;
+            let steps = chosen.iter().map(|it| reversal(it, park.offset()));
+            sign(steps.collect(), *consent, &key, park, registry, output)
+        }
+    }
+}
+
+/// Confirms deposits or credit notes with the treasurer's key, so that they can be paid out.
+pub(in crate::office) fn confirm(
+    credits: &[UnconfirmedDeposit],
+    park: &Park<'_>,
+    registry: &Registry,
+) -> Result<(), Failure> {
+    let key = park.key(TREASURER_KEY)?;
+    let steps = credits.chunks(ITEMS_MAX).map(confirmation).collect();
+    let mut output = Output::new(false, io::stderr());
+    sign(steps, Consent::default(), &key, park, registry, &mut output)
+}
+
+fn list(park: &Park<'_>, registry: &Registry, output: &mut Output<'_>) -> Result<(), Failure> {
+    let client = park.private_client(park.reader_key()?);
+    let found = client.unconfirmed_deposits()?;
     let notes = accounts::unconfirmed_notes(&client)?;
-    let steps: Vec<(Action, String)> = match command {
-        DepositsCommand::List => {
-            let all = UnconfirmedCredits {
-                found: &found,
-                notes: &notes,
-            };
-            return output.print(&all, |writer| {
-                write(writer, &found.deposits, registry, park.offset())?;
-                write_notes(writer, &notes, registry)?;
-                writeln!(writer, "{}", extent_text(&found.log))
-            });
-        }
-        DepositsCommand::Confirm { entries, all, yes } => {
-            let credits = [&found.deposits[..], &notes].concat();
-            let chosen = if *all {
-                credits
-            } else {
-                select(credits, entries)?
-            };
-            let (notes, deposits): (Vec<_>, Vec<_>) =
-                chosen.iter().cloned().partition(|it| notes.contains(it));
-            if notes.is_empty() || !deposits.is_empty() {
-                write(&mut io::stderr(), &deposits, registry, park.offset())?;
-            }
-            write_notes(&mut io::stderr(), &notes, registry)?;
-            let question = if notes.is_empty() {
-                tr!("Are all of these on the bank statement?")
-            } else {
-                tr!("Are all deposits on the bank statement, and all notes correct?")
-            };
-            if *all
-                && !yes
-                && !chosen.is_empty()
-                && question::ask_yes_no(settings, &question) != Some(true)
-            {
-                return Err(Failure::usage(
-                    tr!("no deposit was confirmed"),
-                    tr!("check the bank statement, then name the entries or add --yes"),
-                ));
-            }
-            chosen.chunks(ITEMS_MAX).map(confirmation).collect()
-        }
-        DepositsCommand::Reverse { entries, .. } => select(found.deposits, entries)?
-            .iter()
-            .map(|it| reversal(it, park.offset()))
-            .collect(),
+
+    let all = UnconfirmedCredits {
+        found: &found,
+        notes: &notes,
     };
-    let mut outcomes = Vec::new();
-    let mut lines = String::new();
-    let consent = match command {
-        DepositsCommand::Reverse { consent, .. } => *consent,
-        _ => Consent::default(),
-    };
+    output.print(&all, |writer| {
+        write(writer, &found.deposits, registry, park.offset())?;
+        write_notes(writer, &notes, registry)?;
+        writeln!(writer, "{}", extent_text(&found.log))
+    })
+}
+
+/// Signs actions, and prints the description of each.
+fn sign(
+    steps: Vec<(Action, String)>,
+    consent: Consent,
+    key: &SigningKey,
+    park: &Park<'_>,
+    registry: &Registry,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     let (actions, texts): (Vec<_>, Vec<_>) = steps.into_iter().unzip();
     let gate = Gate::with_key(park, registry, consent, key.clone());
     let Some(actions) = gate.confirm(Plan::of(actions), output)? else {
         return review::print_unsigned(output);
     };
+
+    let mut outcomes = Vec::new();
+    let mut lines = String::new();
     for (action, text) in actions.into_iter().zip(texts) {
-        let recorded = action.sign(&key, park)?;
+        let recorded = action.sign(key, park)?;
         recorded.check()?;
         lines += &format!("{}: {text}\n", recorded.staged_text());
         outcomes.push(recorded.outcome);
@@ -116,7 +105,8 @@ pub(super) fn run(
     output.print(&outcomes, |writer| write!(writer, "{lines}"))
 }
 
-fn select(
+/// The deposits with these entries, all of which must be among them.
+pub(in crate::office) fn select(
     mut deposits: Vec<UnconfirmedDeposit>,
     entries: &[u64],
 ) -> Result<Vec<UnconfirmedDeposit>, Failure> {

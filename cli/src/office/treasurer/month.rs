@@ -3,15 +3,13 @@
 use tr::tr;
 use wattle_client::Client;
 use wattle_formats::event::Action;
-use wattle_formats::record::DemandLine;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::LocalMonth;
 use wattle_office::plan::Plan;
+use wattle_office::plan::pass_on;
 use wattle_office::plan::payout;
 use wattle_office::plan::utility_bill;
-use wattle_office::plan::{demand_line, pass_on};
-use wattle_office::values;
 use wattle_words::shown;
 
 use super::Posting;
@@ -130,16 +128,6 @@ fn bill(
                     args.month
                 ),
             ))
-        }
-        BillCommand::Demand(args) => {
-            let mut line = DemandLine::new(args.month, args.power, args.price);
-            (line.bands, line.windows) = (values::all_bands(&args.band), args.window.clone());
-            let status = treasury.client.billing(None)?.unwrap_or_default();
-            let plan = with_records(park, registry, &treasury.key, |records| {
-                demand_line::plan(&line, &status, park.office(registry), records)
-            })??;
-            let description = tr!("demand line of the utility bill for {}", args.month);
-            Ok((plan, args.consent, description))
         }
         BillCommand::Lines(args) => {
             let lines = GridLines {

@@ -14,7 +14,7 @@ use wattle_office::{Park, price_basis};
 use wattle_reports::price_basis::PriceBasis;
 use wattle_words::moment::of_month;
 
-use crate::shared::files::published::{calendar_conflicts, current, formula_2023, update_advice};
+use crate::shared::files::published::{calendar_conflicts, current, update_advice};
 
 /// One warning for each outdated tariff at the next open interval, and for each wrong calendar.
 pub(super) fn outdated(status: &Status, registry: &Registry) -> Vec<Problem> {
@@ -107,10 +107,26 @@ fn state_prices(tariff: TariffId, from: DeliveryInterval, offset: i16) -> String
     )
 }
 
+/// The formula has Shanghai's seasons, and scales the whole flat price, whereas a published table
+/// scales only a part of it.
 fn is_2023_formula(tariff: &Tariff) -> bool {
-    let mut prices = tariff.seasons.iter().flat_map(|season| &season.prices);
-    let flat = prices.find(|priced| priced.band == Band::Flat);
-    flat.is_some_and(|flat| formula_2023(flat.price).as_ref() == Ok(tariff))
+    const SEASON_OF_MONTH: [u8; 12] = [3, 2, 2, 2, 2, 2, 0, 0, 1, 2, 2, 3];
+    const SUMMER_PERCENT: [(Band, i64); 3] = [
+        (Band::Valley, 40),
+        (Band::Peak, 180),
+        (Band::SuperPeak, 225),
+    ];
+
+    let summer_price = |band| {
+        let mut prices = tariff.seasons.first()?.prices.iter();
+        Some(prices.find(|priced| priced.band == band)?.price.0)
+    };
+    let Some(flat) = summer_price(Band::Flat) else {
+        return false;
+    };
+
+    let is_scaled = |(band, percent)| summer_price(band) == Some(flat * percent / 100);
+    tariff.months == SEASON_OF_MONTH && SUMMER_PERCENT.into_iter().all(is_scaled)
 }
 
 #[cfg(test)]
@@ -196,6 +212,11 @@ mod tests {
             warnings(&[row(0, Some(Tariff::uniform(price)), None)], 400),
             0
         );
-        assert_eq!(warnings(&[row(0, formula_2023(price).ok(), None)], 0), 1);
+        #[allow(deprecated)]
+        let formula = Tariff::shanghai_two_part(price).unwrap();
+        assert_eq!(warnings(&[row(0, Some(formula), None)], 0), 1);
+        assert!(!is_2023_formula(
+            &wattle_defaults::park::tariff().workdays()
+        ));
     }
 }

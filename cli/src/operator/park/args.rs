@@ -91,12 +91,8 @@ pub(crate) struct ParkInitArgs {
 
     /// Published table and voltage for tariff 1, such as jiangsu-2026-10/10kV [default: the newest
     /// built-in Shanghai table at 10kV]
-    #[arg(long, value_name = "TABLE/VOLTAGE", conflicts_with = "retail_flat")]
+    #[arg(long, value_name = "TABLE/VOLTAGE")]
     pub(crate) published: Option<String>,
-
-    /// Derive tariff 1 from this flat-period price with Shanghai's superseded 2023 formula
-    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
-    pub(crate) retail_flat: Option<Price>,
 
     /// Feed-in price for on-site generation [default: 0.4155 CNY/kWh, Shanghai's coal benchmark
     /// price]

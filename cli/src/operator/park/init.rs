@@ -407,27 +407,17 @@ fn draft(
     })
 }
 
-/// Tariff 1. Either flag overrides both settings in the file.
+/// Tariff 1. The flag overrides the setting in the file.
 fn tariff(
     args: &ParkInitArgs,
     file: &SettingsFile,
     province: Option<&Province>,
 ) -> Result<Tariff, Failure> {
-    let chosen = match (&args.published, args.retail_flat) {
-        (None, None) => (&file.published, file.retail_flat),
-        flags => flags,
-    };
-    Ok(match chosen {
-        (None, None) => province
+    Ok(match args.published.as_ref().or(file.published.as_ref()) {
+        Some(name) => published::tariff(name, None)?.workdays(),
+        None => province
             .and_then(Province::founding_tariff)
             .unwrap_or_else(|| defaults::tariff().workdays()),
-        (Some(name), None) => published::tariff(name, None)?.workdays(),
-        (None, Some(flat)) => published::formula_2023(flat)
-            .map_err(|error| Failure::of(Exit::Usage, &error, tr!("correct --retail-flat")))?,
-        (Some(_), Some(_)) => {
-            let what = tr!("the settings file has both published and retail_flat");
-            return Err(Failure::usage(what, tr!("remove one of them")));
-        }
     })
 }
 

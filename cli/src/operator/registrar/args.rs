@@ -13,7 +13,6 @@ use super::rules::args::RegistrarRulesCommand;
 use super::spot::SpotCommand;
 use crate::shared::arguments::time_argument::Moment;
 use crate::shared::changes::export_price::ExportPriceArgs;
-use crate::shared::changes::meter_setup::args::MeterArgs;
 use crate::shared::changes::review::ReviewArgs;
 use crate::shared::files::tariff_file::TariffPrices;
 
@@ -56,8 +55,6 @@ pub(crate) enum RegistrarCommand {
     /// Set a metering point's own tariff, rating and charges
     #[command(subcommand)]
     Lease(super::lease::LeaseCommand),
-    /// Register a meter at a metering point, with its signing key
-    Meter(MeterArgs),
     /// Bind meters and plants to externally issued identifiers
     #[command(subcommand)]
     Identifier(super::identifiers::IdentifierCommand),
@@ -105,10 +102,6 @@ pub(crate) struct StartArgs {
     #[arg(long, conflicts_with_all = ["demand", "fee", "resale_cap"])]
     pub(crate) no_month_close: bool,
 
-    /// Keep the earlier rules: months close on the 8th, without drafts, approval or corrections
-    #[arg(long)]
-    pub(crate) no_billing: bool,
-
     /// Hide the tenants' names from visitors without a key [default in a new park]
     #[arg(long)]
     pub(crate) hide_names: bool,
@@ -132,17 +125,17 @@ pub(crate) struct StartArgs {
 
     /// The day of the month whose hand readings close it, such as 25; 1 means calendar months
     #[arg(long, value_name = "DAY", value_parser = clap::value_parser!(u8).range(1..=28),
-        conflicts_with_all = ["no_month_close", "no_billing"])]
+        conflicts_with = "no_month_close")]
     pub(crate) reading_day: Option<u8>,
 
     /// When the opening registers of the hand-read meters were read [default: on the reading day
     /// before the park's first month]
-    #[arg(long, value_name = "TIME", conflicts_with_all = ["no_month_close", "no_billing"])]
+    #[arg(long, value_name = "TIME", conflicts_with = "no_month_close")]
     pub(crate) opening_date: Option<Moment>,
 
     /// Whether hand-read tenants trade in the surplus pool, on estimated timing [default in a new
     /// park: off]
-    #[arg(long, value_enum, conflicts_with_all = ["no_month_close", "no_billing"])]
+    #[arg(long, value_enum, conflicts_with = "no_month_close")]
     pub(crate) hand_read_pool: Option<Switch>,
 
     /// Proceed despite warnings

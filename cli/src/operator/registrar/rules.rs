@@ -8,7 +8,7 @@ use wattle_client::api::Registry;
 use wattle_defaults::park::OPERATOR;
 use wattle_formats::billing::MonthCloseTerms;
 use wattle_formats::certificate::{CertificatePolicy, ExternalLink, LocalMonth, Withdrawal};
-use wattle_formats::event::{Action, Reading};
+use wattle_formats::event::Action;
 use wattle_formats::registration::{
     AffiliateGroupId, BoundaryMeter, MarketMode, MeterId, MeterKind, RuleSet,
 };
@@ -16,7 +16,6 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::invoice::MonthPrices;
 use wattle_market::point::PointId;
 use wattle_office::plan::prices::Prices;
-use wattle_office::plan::reading::replace_register;
 
 use super::capacity::{self, CapacityCommand, GridCommand};
 use crate::shared::arguments::participant;
@@ -61,13 +60,6 @@ pub(super) fn action(
                     _ => park.next_open(*from)?,
                 },
             }
-        }
-        RegistrarRulesCommand::Reading(ReadingCommand::Correct(args)) => {
-            let reading = Reading {
-                interval: named(args.interval)?,
-                register: args.register,
-            };
-            replace_register(MeterId(args.meter), reading, &args.reason)
         }
         RegistrarRulesCommand::Reading(ReadingCommand::Excuse(args)) => Action::ExcuseGap {
             meter: MeterId(args.meter),

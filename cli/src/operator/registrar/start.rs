@@ -76,7 +76,7 @@ pub(super) fn run(
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    if park.genesis.is_move_in() && (args.no_billing || args.no_month_close) {
+    if park.genesis.is_move_in() && args.no_month_close {
         return Err(Failure::usage(
             tr!("this park was founded with the billing rules, because it starts in the past"),
             tr!("found it again with: wattle park init --rules final-runs --rules fairness"),
@@ -95,7 +95,6 @@ pub(super) fn run(
             *from = park.status.next_open();
         }
     }
-    planned.retain(|(_, action)| !(args.no_billing && action.as_ref().is_some_and(is_billing)));
     planned.extend(resale_cap(args, registry, from)?);
     // A new park has no older version to return to, and its approvals need the current edition.
     let is_new = planned

@@ -122,10 +122,6 @@ impl TableFormat {
 /// `wattle log …`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum LogCommand {
-    /// Same as `wattle export`
-    Export(ExportArgs),
-    /// Same as `wattle verify`
-    Verify(VerifyArgs),
     /// Save the browser verifier as a single HTML file
     ///
     /// Open the file from your own disk. It makes no network requests, and its SHA-256 is published
@@ -198,7 +194,7 @@ pub(crate) struct NextPolicyArgs {
     pub(crate) accept_recovery: Option<wattle_formats::hash::Hash>,
 }
 
-/// `wattle log verify`.
+/// `wattle verify`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct VerifyArgs {
     /// Directory or ZIP file from `wattle export`

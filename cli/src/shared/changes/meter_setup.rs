@@ -22,7 +22,7 @@ use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 use args::{AmendArgs, MeterArgs, MeterRatioArgs, ReadingMode, SetupArgs};
 
-/// `registrar meter` and `metering install`.
+/// `metering install`.
 pub(crate) fn install(
     args: &MeterArgs,
     park: &Park<'_>,

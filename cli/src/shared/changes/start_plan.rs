@@ -135,7 +135,6 @@ fn retail_max(registry: &Registry) -> Option<Price> {
 mod tests {
     use super::*;
     use crate::shared::client::registry_fixture::registry;
-    use crate::shared::files::published;
     use wattle_client::api::RegisteredTariff;
     use wattle_formats::registration::TariffId;
 
@@ -159,7 +158,8 @@ mod tests {
             cap: Price(wattle_market::limits::PRICE_MAX),
         };
         (park.rules, park.bounds_later) = (Some(Vec::new()), Some(any));
-        let prices = published::formula_2023(Price(650_000)).unwrap();
+        #[allow(deprecated)]
+        let prices = Tariff::shanghai_two_part(Price(650_000)).unwrap();
         let cap = prices.price_max().unwrap();
         park.tariffs.push(RegisteredTariff {
             id: TariffId(1),

@@ -11,8 +11,7 @@ use wattle_defaults::published::{self, PublishedTariff};
 use wattle_formats::registration::TariffId;
 use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
-use wattle_market::tariff::{CalendarTariff, Tariff, TariffError};
-use wattle_market::units::Price;
+use wattle_market::tariff::CalendarTariff;
 use wattle_words::shown;
 
 use crate::shared::files::folder;
@@ -75,12 +74,6 @@ pub(crate) fn update_advice(tariff: TariffId, month: LocalMonth) -> String {
         tariff.0,
         month
     )
-}
-
-/// Shanghai's superseded formula, which `--shanghai` and `--retail-flat` still select.
-#[allow(deprecated)]
-pub(crate) fn formula_2023(flat: Price) -> Result<Tariff, TariffError> {
-    Tariff::shanghai_two_part(flat)
 }
 
 /// The monthly charges that the utility bills in addition to a table's energy prices.

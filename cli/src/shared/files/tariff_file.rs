@@ -38,10 +38,6 @@ pub(crate) struct TariffPrices {
     #[arg(long, value_parser = Province::named, requires = "price", conflicts_with = "hours")]
     province: Option<&'static Province>,
 
-    /// Derive Shanghai's two-part time-of-use prices from this flat-period price
-    #[arg(long, value_name = "PRICE", value_parser = amount::price, group = "prices")]
-    pub(crate) shanghai: Option<Price>,
-
     /// Single price for all hours
     #[arg(long, value_name = "PRICE", value_parser = amount::printed_price, group = "prices")]
     pub(crate) uniform: Option<Price>,
@@ -126,10 +122,7 @@ pub(crate) fn tariff_prices(
 }
 
 fn plain_tariff(args: &TariffPrices) -> Result<Tariff, Failure> {
-    let tariff = if let Some(base) = args.shanghai {
-        published::formula_2023(base)
-            .map_err(|error| Failure::of(Exit::Usage, &error, tr!("correct the price")))?
-    } else if let Some(price) = args.uniform {
+    let tariff = if let Some(price) = args.uniform {
         Tariff::uniform(price)
     } else {
         let path = args.file.as_deref().unwrap_or("".as_ref());

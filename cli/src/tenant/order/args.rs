@@ -1,65 +1,17 @@
-//! Arguments of `wattle order`.
+//! Arguments of the commands that place, change and cancel orders.
 
-use clap::{ArgGroup, Args as ClapArgs, Subcommand, ValueEnum};
+use clap::{ArgGroup, Args as ClapArgs, Subcommand};
 use wattle_market::units::{Price, WattHours};
 use wattle_words::amount;
 
 use crate::shared::arguments::order_name::OrderName;
-use crate::shared::arguments::time_argument::{Moment, TimeRange};
-use crate::shared::client::park::WhoArgs;
+use crate::shared::arguments::time_argument::TimeRange;
 
 /// `wattle order …`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum OrderCommand {
-    /// Place an order for one or more delivery intervals
-    Place(PlaceArgs),
-    /// Cancel orders, up to five minutes before gate closure
-    Cancel(CancelArgs),
     /// Amend an open order's quantity or price, keeping its ID
     Change(ChangeArgs),
-    /// Cancel all open orders that can still be cancelled
-    CancelAll(CancelAllArgs),
-    /// List your open orders
-    List(WhoArgs),
-}
-
-/// Buy or sell.
-#[derive(Debug, Clone, Copy, ValueEnum)]
-pub(crate) enum SideArg {
-    /// Buy energy
-    Buy,
-    /// Sell energy
-    Sell,
-}
-
-/// `wattle order place`.
-#[derive(Debug, ClapArgs)]
-pub(crate) struct PlaceArgs {
-    /// Interval start, in park time or with a UTC offset: 12:00, 'tomorrow 12:00' or
-    /// 2026-11-24T10:00
-    #[arg(long, visible_alias = "at", value_name = "TIME")]
-    pub(crate) interval: Moment,
-
-    /// Repeat the order for this many consecutive intervals
-    #[arg(long, value_name = "N", default_value_t = 1,
-        value_parser = clap::value_parser!(u16).range(1..=768))]
-    pub(crate) intervals: u16,
-
-    /// Order side
-    #[arg(long, value_enum)]
-    pub(crate) side: SideArg,
-
-    /// Energy per interval, such as 12.5kWh or 12500Wh
-    #[arg(long, value_name = "ENERGY", value_parser = amount::energy, allow_hyphen_values = true)]
-    pub(crate) quantity: WattHours,
-
-    /// Limit price in CNY/kWh: the maximum for a purchase, the minimum for a sale
-    #[arg(long, visible_alias = "price", value_name = "PRICE", value_parser = amount::price,
-        allow_hyphen_values = true)]
-    pub(crate) limit: Price,
-
-    #[command(flatten)]
-    pub(crate) options: OrderOptions,
 }
 
 /// `wattle buy` and `wattle sell`.
@@ -71,14 +23,18 @@ pub(crate) struct TradeArgs {
 
     /// Limit price in CNY/kWh: the maximum for a purchase, the minimum for a sale. Enter pool for
     /// each interval's expected pool price
-    #[arg(long, alias = "limit", value_parser = limit, allow_hyphen_values = true)]
+    #[arg(long, value_parser = limit, allow_hyphen_values = true)]
     pub(crate) price: Option<Limit>,
 
     /// Delivery time in park time: 11:00 for one interval, or a range within one day, such as
     /// 11:00-14:00, 'tomorrow 11:00-14:00' or 2026-11-24T11:00-14:00 [default: the next open
     /// interval]
-    #[arg(long, alias = "interval", value_name = "WHEN")]
+    #[arg(long, value_name = "WHEN")]
     pub(crate) at: Option<TimeRange>,
+
+    /// Cover this many consecutive intervals from --at on, also past midnight
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=768))]
+    pub(crate) intervals: Option<u16>,
 
     /// Order ENERGY in each interval instead of splitting it
     #[arg(long)]
@@ -116,7 +72,7 @@ pub(crate) struct OrderOptions {
     pub(crate) yes: bool,
 }
 
-/// `wattle order cancel`.
+/// `wattle cancel`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct CancelArgs {
     /// Short IDs from `wattle orders`, such as 7-0, or full IDs
@@ -154,7 +110,7 @@ pub(crate) struct ChangeArgs {
     pub(crate) yes: bool,
 }
 
-/// `wattle order cancel-all`.
+/// The orders that `wattle cancel` selects without their IDs.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct CancelAllArgs {
     /// Cancel only this metering point's orders

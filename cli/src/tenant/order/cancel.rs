@@ -66,7 +66,7 @@ pub(crate) fn cancel(
 }
 
 /// Cancels all open orders that are not firm, optionally only for one point or time range.
-pub(super) fn cancel_all(
+fn cancel_all(
     args: &CancelAllArgs,
     park: &Park<'_>,
     output: &mut Output<'_>,

@@ -36,7 +36,7 @@ impl Fixture {
 #[test]
 fn commands_read_a_zip_file_like_its_directory() {
     let desk = Fixture::new();
-    let made = desk.json("log export --from full --out full.zip");
+    let made = desk.json("export --from full --out full.zip");
     let bytes = fs::read(desk.path("full.zip")).unwrap();
     assert_eq!(made["bytes"], bytes.len());
     assert!(made["bytes"].as_u64() < made["transferred"].as_u64());
@@ -47,11 +47,11 @@ fn commands_read_a_zip_file_like_its_directory() {
         |export: &str| desk.report(&format!("carbon report --month 2026-08 --export {export}"));
     assert_eq!(carbon("august.zip"), carbon("full"));
     desk.json("log view full.zip --trust --participant 1 --out view.zip");
-    desk.json("log verify view.zip --view");
+    desk.json("verify view.zip --view");
 
     fs::write(desk.path("short.zip"), &bytes[..bytes.len() / 2]).unwrap();
-    desk.run("log verify short.zip").failed(5, "short.zip");
-    desk.run("log export --from full --out full.zip")
+    desk.run("verify short.zip").failed(5, "short.zip");
+    desk.run("export --from full --out full.zip")
         .failed(1, "--out");
 }
 
@@ -75,7 +75,7 @@ fn incremental_exports_give_the_full_tables_across_late_readings_and_month_close
         desk.export(&format!("node{day}"), size);
         let since = if day == 0 { "0" } else { "kept" };
         desk.json(&format!(
-            "log export --from node{day} --since {since} --out {day}.zip"
+            "export --from node{day} --since {since} --out {day}.zip"
         ));
         let zip = zip::ZipArchive::new(fs::File::open(desk.path(&format!("{day}.zip"))).unwrap())
             .unwrap();
@@ -97,7 +97,7 @@ fn incremental_exports_give_the_full_tables_across_late_readings_and_month_close
             fs::write(desk.path("daily/.position"), position.unwrap()).unwrap();
         }
         desk.json(&line);
-        desk.json(&format!("log export --from {day}.zip --out joined"));
+        desk.json(&format!("export --from {day}.zip --out joined"));
         previous = size;
     }
     assert!(desk.rows("daily") == whole);
@@ -122,7 +122,7 @@ fn export_directory_is_extended_and_converted_to_tables_without_its_old_tiles() 
     desk.export("node", seal_after(1_500));
     desk.json("log tables copy --resume kept --out tables");
     fs::remove_dir_all(desk.path("copy/tile")).unwrap();
-    desk.json("log export --from node --out copy");
+    desk.json("export --from node --out copy");
     assert!(!desk.path("copy/tile/entries/002").exists());
     desk.verdict("copy --resume kept", 0);
 
@@ -152,11 +152,11 @@ fn gaps_and_forks_between_increments_are_rejected() {
     desk.json("log cut c --since b.zip --out c.zip");
     desk.json("log tables a --resume kept --out tables");
     let gap = format!("--since {}", seal_after(300));
-    desk.run("log verify b.zip").failed(5, "--resume");
+    desk.run("verify b.zip").failed(5, "--resume");
     desk.run("carbon report --export b.zip --resume kept")
         .failed(5, "--from");
-    desk.run("log verify c.zip --resume kept").failed(5, &gap);
-    desk.run("log export --from c.zip --out a").failed(5, &gap);
+    desk.run("verify c.zip --resume kept").failed(5, &gap);
+    desk.run("export --from c.zip --out a").failed(5, &gap);
     assert_eq!(
         desk.json("log tables b.zip --resume kept --out b-only")["from"],
         seal_after(300)
@@ -167,14 +167,14 @@ fn gaps_and_forks_between_increments_are_rejected() {
         .failed(5, &gap);
     desk.run("log tables c --resume kept --out tables --format parquet")
         .failed(2, "csv");
-    desk.run("log export --from a --since b --out x.zip")
+    desk.run("export --from a --since b --out x.zip")
         .failed(1, "--since");
 
     let fork = months::record(false);
     fork.write(&fork.leaves, &desk.path("fork"));
-    desk.run("log export --from fork --since b --out x.zip")
+    desk.run("export --from fork --since b --out x.zip")
         .failed(5, "wattle log compare");
-    desk.json("log export --from fork --since 300 --out x.zip");
+    desk.json("export --from fork --since 300 --out x.zip");
     assert_eq!(desk.verdict("x.zip --resume kept", 5)["status"], "FAILED");
     desk.run("log tables fork --resume other --out tables")
         .failed(5, "--out");

@@ -118,19 +118,11 @@ pub(crate) enum CorrectCommand {
         #[command(flatten)]
         options: CorrectArgs,
     },
-    /// Correct one meter's readings from a file
-    Readings {
-        /// CSV file or workbook
-        file: PathBuf,
-        /// Meter ID
-        #[arg(long)]
-        meter: u32,
-        /// How to interpret the file, as for `reading import` (repeatable)
-        #[arg(long = "as", value_name = "WORD")]
-        words: Vec<String>,
-        #[command(flatten)]
-        options: CorrectArgs,
-    },
+    /// Correct one meter's readings from a file, or remove them
+    ///
+    /// With --from or --until, the file replaces every reading in that range, which must lie in
+    /// open months. Without a file, the range is cleared.
+    Readings(ReadingsArgs),
     /// Apply the average prices of a late utility bill, or the hours that a bill has set
     UtilityBill {
         /// Closed month, such as 2026-07; with --hours, the first one [default: the park's first]
@@ -147,6 +139,27 @@ pub(crate) enum CorrectCommand {
     ///
     /// Runs offline. Exits with 5 if the notes differ from the calculation.
     Check(ExportArgs),
+}
+
+#[derive(Debug, ClapArgs)]
+pub(crate) struct ReadingsArgs {
+    /// CSV file or workbook
+    #[arg(required_unless_present_all = ["from", "until"])]
+    pub(crate) file: Option<PathBuf>,
+    /// Meter ID
+    #[arg(long)]
+    pub(crate) meter: u32,
+    /// Replace readings after this time [default: from the file's first]
+    #[arg(long, value_name = "TIME", conflicts_with = "through")]
+    pub(crate) from: Option<Moment>,
+    /// Replace readings up to this time [default: the file's last]
+    #[arg(long, value_name = "TIME", conflicts_with = "through")]
+    pub(crate) until: Option<Moment>,
+    /// How to interpret the file, as for `reading import` (repeatable)
+    #[arg(long = "as", value_name = "WORD")]
+    pub(crate) words: Vec<String>,
+    #[command(flatten)]
+    pub(crate) options: CorrectArgs,
 }
 
 #[derive(Debug, ClapArgs)]

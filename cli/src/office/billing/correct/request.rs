@@ -14,7 +14,7 @@ use wattle_office::plan::reading::{self, ReadingRequest};
 use wattle_office::plan::tenancy;
 use wattle_office::readings::demand;
 
-use super::args::{CorrectArgs, CorrectCommand};
+use super::args::{CorrectArgs, CorrectCommand, ReadingsArgs};
 use crate::shared::changes::billing_rules::{self, installed_meter, period, rules};
 use crate::shared::changes::meter_setup::args::all_bands;
 use crate::shared::client::park::Park;
@@ -150,12 +150,14 @@ pub(super) fn parse<'a>(
             let from = start(*month)?;
             (from, Input::DemandPrice { price: demand.0 }, options)
         }
-        CorrectCommand::Readings {
+        CorrectCommand::Readings(ReadingsArgs {
             file,
             meter,
             words,
             options,
-        } => {
+            ..
+        }) => {
+            let file = file.as_ref().expect("only a range can do without a file");
             let (values, series) =
                 billing_rules::load(client, file, words, installed_meter(billing, *meter)?, park)?;
             let first = values.intervals().min().ok_or(Rejection::ListEmpty)?;

@@ -4,20 +4,12 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
 use tr::tr;
-use wattle_market::units::WattHours;
-use wattle_words::amount;
 
-use crate::shared::arguments::time_argument::Moment;
 use crate::shared::changes::replacement::ReplaceArgs;
-use crate::shared::changes::review::Consent;
 
 /// `wattle reading …`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MeterReadingCommand {
-    /// Submit one register reading
-    ///
-    /// The reading is signed with the meter's key: --key, or meter-ID.pem in the data directory.
-    Submit(SubmitArgs),
     /// Import meter readings from a CSV, Excel or Green Button file
     ///
     /// Shows each column's role and each meter's total, then signs the readings with meter-ID.pem
@@ -119,23 +111,4 @@ fn named_meter(text: &str) -> Result<(String, u32), String> {
             text = format!("{text:?}")
         )
     })
-}
-
-/// `wattle reading submit`.
-#[derive(Debug, ClapArgs)]
-pub(crate) struct SubmitArgs {
-    /// Meter ID
-    #[arg(long, value_name = "ID")]
-    pub(crate) meter: u32,
-
-    /// Register reading as displayed, such as 1234.5kWh
-    #[arg(long, value_name = "ENERGY", value_parser = amount::energy)]
-    pub(crate) register: WattHours,
-
-    /// Time of the reading, on a 15-minute boundary [default: the latest]
-    #[arg(long, value_name = "TIME")]
-    pub(crate) at: Option<Moment>,
-
-    #[command(flatten)]
-    pub(crate) consent: Consent,
 }

@@ -30,8 +30,6 @@ pub(super) struct SettingsFile {
     pub(super) province: Option<String>,
     pub(super) published: Option<String>,
     #[serde(deserialize_with = "price")]
-    pub(super) retail_flat: Option<Price>,
-    #[serde(deserialize_with = "price")]
     pub(super) feed_in: Option<Price>,
     #[serde(deserialize_with = "price")]
     pub(super) export: Option<Price>,

@@ -88,23 +88,17 @@ pub(super) fn print(
         row(tr!("nodes"), &summary.nodes)?;
         row(tr!("seal quorum"), &summary.seal_quorum)?;
         row(tr!("rules"), &rules_text(&summary.rules))?;
-        let tariff = match table {
-            Some(table) => tr!(
-                "{0}, flat period {1}, {2}",
-                table.name,
-                table.flat,
-                translated(&table.class)
-            ),
-            None => match body
-                .tariffs
-                .first()
-                .and_then(|it| Province::of_founding_tariff(&it.1))
-            {
-                Some(province) => tr!("the hours of {}, at assumed prices", province.name),
-                None => tr!("Shanghai's superseded 2023 formula"),
-            },
-        };
-        row(tr!("tariff"), &tariff)?;
+        let first_tariff = body.tariffs.first();
+        if let Some(table) = table {
+            let class = translated(&table.class);
+            let text = tr!("{0}, flat period {1}, {2}", table.name, table.flat, class);
+            row(tr!("tariff"), &text)?;
+        } else if let Some(province) =
+            first_tariff.and_then(|(_, prices)| Province::of_founding_tariff(prices))
+        {
+            let text = tr!("the hours of {}, at assumed prices", province.name);
+            row(tr!("tariff"), &text)?;
+        }
         row(tr!("price" => "feed-in"), &body.terms.feed_in)?;
         row(tr!("price" => "export"), &body.terms.export)?;
         row(tr!("wheeling"), &body.terms.wheeling)?;

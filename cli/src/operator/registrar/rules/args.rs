@@ -168,7 +168,7 @@ pub(crate) enum RegistrarRulesCommand {
     /// Activate rule sets
     #[command(subcommand)]
     Rules(RulesCommand),
-    /// Correct readings and waive penalties for missing ones
+    /// Waive penalties for missing readings
     #[command(subcommand)]
     Reading(ReadingCommand),
     /// Record a reset of a meter's register during an interval
@@ -236,8 +236,6 @@ pub(crate) enum RulesCommand {
 /// `wattle registrar reading …`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ReadingCommand {
-    /// Correct a register reading; the original remains in the ledger
-    Correct(ReadingCorrectArgs),
     /// Mark a data gap as not the tenant's fault, so that final settlement uses the previous week's
     /// profile instead of the most expensive hours
     Excuse(ReadingExcuseArgs),
@@ -257,28 +255,6 @@ pub(crate) struct ReadingExcuseArgs {
     /// End of the gap, at most 31 days later
     #[arg(long, value_name = "TIME")]
     pub(crate) until: Moment,
-
-    /// Reason, 1 to 64 bytes; visible to all ledger readers
-    #[arg(long)]
-    pub(crate) reason: String,
-    #[command(flatten)]
-    pub(crate) consent: Consent,
-}
-
-/// `wattle registrar reading correct`.
-#[derive(Debug, ClapArgs)]
-pub(crate) struct ReadingCorrectArgs {
-    /// Meter ID
-    #[arg(long)]
-    pub(crate) meter: u32,
-
-    /// Start of the interval whose closing reading is corrected
-    #[arg(long, value_name = "TIME")]
-    pub(crate) interval: Moment,
-
-    /// Corrected register reading
-    #[arg(long, value_name = "ENERGY", value_parser = amount::energy)]
-    pub(crate) register: WattHours,
 
     /// Reason, 1 to 64 bytes; visible to all ledger readers
     #[arg(long)]

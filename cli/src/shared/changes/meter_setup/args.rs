@@ -71,7 +71,7 @@ pub(crate) struct AmendArgs {
     pub(crate) consent: Consent,
 }
 
-/// `wattle registrar meter`.
+/// `wattle metering install`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct MeterArgs {
     /// Metering point that the meter belongs to

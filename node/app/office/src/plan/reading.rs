@@ -281,7 +281,7 @@ fn correction(
 }
 
 /// The correction of one register that every rule set accepts.
-pub fn replace_register(
+fn replace_register(
     meter: MeterId,
     Reading { interval, register }: Reading,
     reason: &str,

@@ -53,7 +53,7 @@ impl Peak {
 /// A participant's totals over any number of intervals. Energy is in Wh.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Totals {
-    /// The figures of `wattle days`.
+    /// The figures of `wattle usage`.
     pub day: Day,
     /// The number of settled intervals.
     pub intervals: u32,

@@ -412,7 +412,7 @@ pub(super) fn revision(
             .all(|read| read.bands.is_none() || reads.contains(read))
         && (values.energies.is_empty() || values.energies == energies);
 
-    // As in `metering revise`, a load curve and the billing reads around it are independent.
+    // A load curve and the billing reads around it are independent.
     let (reads, energies) = if values.energies.is_empty() {
         (values.reads, energies)
     } else {

@@ -188,7 +188,7 @@ fn with_utility_bill(mut office: Office, import: &[f64]) -> Office {
     office
 }
 
-/// Records the bill's demand line and band totals, as `wattle treasurer bill demand` does.
+/// Records the bill's demand line and band totals without its other lines.
 fn enter_demand_line(office: &mut Office, import: &[f64]) {
     let watts = (peak_kw(import) * 1e3) as u32;
     let price = price(&DEMAND_PRICE.to_string());
