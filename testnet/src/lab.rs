@@ -9,6 +9,5 @@ pub mod doctor;
 pub mod load;
 mod measure;
 pub mod nightly;
-pub mod node_start;
 mod random;
 pub mod verify_speed;

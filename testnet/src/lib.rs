@@ -12,7 +12,7 @@
 //!   * results: [`export`], [`audit`], [`report`], [`reconcile`].
 //! * `demo`: your own readings ([`import`]), bad weather ([`storm`]), test cases in a text language
 //!   ([`scenario`]) and a cross-check of [`green`] energy.
-//! * `lab`: benchmarks ([`mod@bench`], [`load`], [`node_start`], [`verify_speed`]), faults
+//! * `lab`: benchmarks ([`mod@bench`], [`load`], [`verify_speed`]), faults
 //!   ([`chaos`]), random days ([`nightly`]) and forged exports ([`doctor`]).
 //!
 //! [`program`] is the command line, and [`table`] formats plain text.

@@ -6,7 +6,6 @@ use std::process::{Command, Output};
 use wattle_testnet::bench::engine::{self, Engine};
 use wattle_testnet::bench::mix::{Mix, workload};
 use wattle_testnet::bench::workload::{Kind, Workload, WorkloadError};
-use wattle_testnet::bench::{auction, joint, root, settlement};
 
 use crate::wording;
 
@@ -194,60 +193,6 @@ fn invalid_workload_file_is_a_usage_error_with_a_remedy() {
         trouble.contains("wattle-testnet bench workload"),
         "{trouble}"
     );
-}
-
-#[test]
-fn auction_and_settlement_benchmarks_produce_trades() {
-    let figures = auction::measure(1_000, 1, 1);
-    assert!(figures.fills > 300 && figures.volume > 0, "{figures:?}");
-    let figures = settlement::measure(60, 1_000, 1, 1).unwrap();
-    assert!(figures.fills > 300 && figures.postings > 60, "{figures:?}");
-}
-
-/// The measurement itself compares the energies with those that were written.
-#[test]
-fn reading_file_benchmark_runs_on_long_and_wide_formats() {
-    for form in ["long", "wide"] {
-        let output = run(&[
-            "files", "--form", form, "--meters", "7", "--days", "2", "--passes", "1",
-        ]);
-        let shown = String::from_utf8(output.stdout).unwrap();
-        wording::assert_values(shown.lines().next().unwrap(), "1344 0 MB");
-    }
-}
-
-/// The measurement itself compares each root with that of the content.
-#[test]
-fn state_root_benchmark_runs_on_small_and_large_states() {
-    for rows in [1, 2, 1_000] {
-        let figures = root::measure(rows, 50, 3, 7);
-        assert_eq!((figures.rows, figures.changed), (rows, 50));
-        assert!(figures.update_us > 0.0 && figures.whole_us > 0.0);
-    }
-}
-
-#[test]
-fn day_ahead_benchmark_accepts_some_block_orders_and_rejects_others() {
-    let figures = joint::measure(2_000, 64, 1, 1);
-    assert!(
-        figures.accepted > 0 && figures.accepted < figures.bundles,
-        "{figures:?}"
-    );
-    assert_eq!(figures.rounds, figures.bundles - figures.accepted + 1);
-    assert!(figures.volume > 0, "{figures:?}");
-    let output = run(&[
-        "joint",
-        "--orders",
-        "2000",
-        "--passes",
-        "1",
-        "--bundles",
-        "8",
-    ]);
-    let shown = String::from_utf8(output.stdout).unwrap();
-    wording::assert_values(&shown, "8");
-    wording::check(&shown);
-    assert_eq!(run(&["joint", "--bundles", "65"]).status.code(), Some(2));
 }
 
 #[test]

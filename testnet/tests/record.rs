@@ -1,12 +1,8 @@
 //! A recorded export is verified, and agrees with the report of `replay`.
 
-use std::path::Path;
-use std::time::Duration;
 use wattle_testnet::audit::audit;
-use wattle_testnet::bench;
 use wattle_testnet::datasets;
 use wattle_testnet::keyring::Keyring;
-use wattle_testnet::node_start::{Source, measure};
 use wattle_testnet::record::record;
 use wattle_testnet::replay::{ParkPrices, replay};
 use wattle_testnet::script::ItemsPerEvent;
@@ -51,40 +47,6 @@ fn recorded_ledger_verifies_and_its_totals_equal_the_market_simulation() {
         report.total(|point| point.sold_forward).0
     );
     assert!(audit.auction_volume_wh > 0 && audit.pool_volume_wh > 0);
-}
-
-#[test]
-fn recorded_ledger_replays_locally_and_a_node_starts_from_it() {
-    let profile = datasets::bundled(datasets::DEFAULT_FIRST_DAY, 1).unwrap();
-    let prices = ParkPrices::bundled();
-    let keyring = Keyring::from_seed([5; 32]);
-    let out = tempfile::tempdir().unwrap();
-    let items_per_event = ItemsPerEvent::default();
-    let entries = record(&profile, &prices, &keyring, items_per_event, out.path()).unwrap();
-    // This fails if the two replays reach different states.
-    let replayed = bench::replay::measure(out.path(), &keyring, 1).unwrap();
-    assert_eq!(replayed.entries, entries);
-    let program = Path::new(env!("CARGO_BIN_EXE_wattle-testnet"));
-    for source in [Source::Snapshot, Source::History, Source::Entries] {
-        let folder = tempfile::tempdir().unwrap();
-        let recording = (out.path(), &keyring);
-        let once = (1, Duration::ZERO);
-        let figures = measure(recording, folder.path(), program, source, once).unwrap();
-        assert_eq!((figures.entries, figures.source), (entries, source));
-        assert_eq!(figures.snapshot_bytes > 0, source != Source::Entries);
-        assert!(figures.peak_memory_kb > 0 && figures.idle_memory_kb > 0);
-    }
-    let other = Keyring::from_seed([6; 32]);
-    let folder = tempfile::tempdir().unwrap();
-    let error = measure(
-        (out.path(), &other),
-        folder.path(),
-        program,
-        Source::Snapshot,
-        (1, Duration::ZERO),
-    );
-    assert!(error.unwrap_err().to_string().contains("bench record"));
-    assert!(bench::replay::measure(out.path(), &other, 1).is_err());
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! CPU time, memory and statistics for benchmarks.
 
-use std::hint::black_box;
 use std::path::Path;
 
 use rustix::time::{ClockId, clock_gettime};
@@ -16,25 +15,6 @@ pub(crate) fn timed_by<T>(clock: ClockId, work: impl FnOnce() -> T) -> (T, f64) 
     let result = work();
     let elapsed = clock_gettime(clock) - start;
     (result, elapsed.tv_sec as f64 * 1e9 + elapsed.tv_nsec as f64)
-}
-
-/// Median CPU nanoseconds per call of two functions that take turns on the same `items`.
-pub(crate) fn compare<A, B>(
-    passes: usize,
-    items: usize,
-    subject: impl Fn() -> A,
-    baseline: impl Fn() -> B,
-) -> (f64, f64) {
-    // Enough repetitions to make the cost of reading the clock negligible.
-    let repetitions = (100_000 / items.max(1)).max(1);
-    let each =
-        |work: &dyn Fn()| timed(|| (0..repetitions).for_each(|_| work())).1 / repetitions as f64;
-    let subject = || drop(black_box(subject()));
-    let baseline = || drop(black_box(baseline()));
-    let (first, second) = (0..passes.max(1))
-        .map(|_| (each(&subject), each(&baseline)))
-        .unzip();
-    (median(first), median(second))
 }
 
 /// Nearest-rank quantiles, given in thousandths; zeros if there are no samples.

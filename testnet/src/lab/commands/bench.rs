@@ -11,18 +11,11 @@ use crate::lab::bench::measured;
 use crate::lab::bench::mix::{self, Mix};
 use crate::lab::bench::traded::Traded;
 use crate::lab::bench::workload::{OPERATIONS_MAX, Workload};
-use crate::lab::bench::{auction, joint, root, settlement};
 use crate::lab::verify_speed::measure;
 use clap::{Args as ClapArgs, Subcommand};
 use serde::Serialize;
 
 use crate::harness::command::{Failure, usage};
-
-/// Sizes of an auction that are measured where none is named.
-const AUCTION_ORDERS: [usize; 4] = [1_000, 10_000, 100_000, 1_000_000];
-
-/// Sizes of a state whose root is measured where none is named.
-const ROOT_ROWS: [u32; 4] = [1_000, 10_000, 100_000, 1_000_000];
 
 /// What is measured.
 #[derive(Debug, ClapArgs)]
@@ -37,16 +30,6 @@ enum BenchCommand {
     Workload(WorkloadArgs),
     /// Run a workload through the continuous matching engine
     Match(MatchArgs),
-    /// Run a workload through a minimal order book without validation or events
-    Floor(FloorArgs),
-    /// Compare call auction clearing with sorting the orders
-    Auction(AuctionArgs),
-    /// Compare a day-ahead auction with block orders against per-interval auctions
-    Joint(JointArgs),
-    /// Clear and settle one interval of a large park
-    Settle(SettleArgs),
-    /// Compare incremental and full calculation of the state root
-    Root(RootArgs),
     /// Compare the battery optimizer with baseline strategies and perfect foresight
     Agent {
         /// Benchmarks to run [default: all]
@@ -55,18 +38,8 @@ enum BenchCommand {
     },
     /// Evaluate battery dispatch and efficiency analysis on measured sites
     Measured(measured::Args),
-    /// Compare parsing a year of readings with splitting the file into cells
-    Files(system::FilesArgs),
-    /// Measure reading latency from signing to sealing on a local cluster
-    Reading(system::ReadingArgs),
-    /// Measure a gateway's resource use with many simulated meters
-    Gateway(system::GatewayArgs),
     /// Record an export of a large park in this process
     Record(system::RecordArgs),
-    /// Measure how fast a node replays a recorded ledger
-    Replay(system::ReplayArgs),
-    /// Measure node startup on a recorded ledger
-    Start(system::StartArgs),
     /// Measure the memory, CPU time and pauses of real nodes across month closes
     Size(system::SizeArgs),
     /// Compare export verification with checking only its signatures
@@ -135,75 +108,6 @@ struct MatchArgs {
 }
 
 #[derive(Debug, ClapArgs)]
-struct FloorArgs {
-    /// Workload file
-    #[arg(long, value_name = "FILE")]
-    ops: PathBuf,
-
-    #[command(flatten)]
-    passes: PassesArgs,
-}
-
-#[derive(Debug, ClapArgs)]
-struct AuctionArgs {
-    /// How many orders, half of them on each side [default: 1,000 to 1,000,000]
-    #[arg(long, value_name = "N",
-        value_parser = clap::value_parser!(u32).range(2..=1 << 20))]
-    orders: Option<u32>,
-
-    #[command(flatten)]
-    timing: Timing,
-}
-
-#[derive(Debug, ClapArgs)]
-struct JointArgs {
-    /// How many simple orders the day has, over its 96 intervals [default: 1,000 to 1,000,000]
-    #[arg(long, value_name = "N",
-        value_parser = clap::value_parser!(u32).range(0..=1 << 20))]
-    orders: Option<u32>,
-
-    /// Number of block orders
-    #[arg(long, value_name = "N", default_value_t = 64,
-        value_parser = clap::value_parser!(u8).range(0..=64))]
-    bundles: u8,
-
-    #[command(flatten)]
-    timing: Timing,
-}
-
-#[derive(Debug, ClapArgs)]
-struct SettleArgs {
-    /// How many points the park has
-    #[arg(long, value_name = "N", default_value_t = 300,
-        value_parser = clap::value_parser!(u32).range(1..=1 << 16))]
-    points: u32,
-
-    /// How many orders there are for the interval
-    #[arg(long, value_name = "N", default_value_t = 10_000,
-        value_parser = clap::value_parser!(u32).range(0..=1 << 20))]
-    orders: u32,
-
-    #[command(flatten)]
-    timing: Timing,
-}
-
-#[derive(Debug, ClapArgs)]
-struct RootArgs {
-    /// How many accounts the state has [default: 1,000 to 1,000,000]
-    #[arg(long, value_name = "N",
-        value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
-    rows: Option<u32>,
-
-    /// How many of them change before each root
-    #[arg(long, value_name = "N", default_value_t = 100,
-        value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
-    changed: u32,
-
-    #[command(flatten)]
-    timing: Timing,
-}
-
-#[derive(Debug, ClapArgs)]
 struct PassesArgs {
     /// Number of runs; the median is reported
     #[arg(long, value_name = "N", default_value_t = 5,
@@ -246,11 +150,6 @@ pub(crate) fn run(args: &BenchArgs) -> Result<(), Failure> {
     match &args.command {
         BenchCommand::Workload(args) => make_workload(args),
         BenchCommand::Match(args) => match_orders(args),
-        BenchCommand::Floor(args) => floor(args),
-        BenchCommand::Auction(args) => clear_auctions(args),
-        BenchCommand::Joint(args) => clear_days(args),
-        BenchCommand::Settle(args) => settle(args),
-        BenchCommand::Root(args) => state_root(args),
         BenchCommand::Measured(args) => {
             measured::run(args, &mut io::stdout().lock()).map_err(|error| {
                 error
@@ -265,13 +164,8 @@ pub(crate) fn run(args: &BenchArgs) -> Result<(), Failure> {
                 Err(error) => Failure::Failed(anyhow::anyhow!("{error}")),
             })
         }
-        BenchCommand::Files(args) => system::files(args),
-        BenchCommand::Reading(args) => system::reading(args),
-        BenchCommand::Gateway(args) => system::gateway(args),
         BenchCommand::Record(args) => system::record(args),
-        BenchCommand::Replay(args) => system::replay(args),
         BenchCommand::Size(args) => system::size(args),
-        BenchCommand::Start(args) => system::start(args),
         BenchCommand::Verify(args) => verify(args),
     }
 }
@@ -292,10 +186,6 @@ fn make_workload(args: &WorkloadArgs) -> Result<(), Failure> {
         args.out.display()
     )?;
     Ok(())
-}
-
-fn auction_sizes(orders: Option<u32>) -> Vec<usize> {
-    orders.map_or(AUCTION_ORDERS.to_vec(), |orders| vec![orders as usize])
 }
 
 fn match_orders(args: &MatchArgs) -> Result<(), Failure> {
@@ -364,90 +254,6 @@ fn print_other(
             "FAIL {name} made {trades} trades, total quantity {quantity}"
         )?;
         return Err(Failure::Told);
-    }
-    Ok(())
-}
-
-fn floor(args: &FloorArgs) -> Result<(), Failure> {
-    let workload = Workload::read(&args.ops).map_err(usage)?;
-    let measured =
-        engine::compare(&[Engine::Floor], &workload, args.passes.count()).map_err(usage)?;
-    let (Traded { trades, quantity }, ns) = measured[0];
-    writeln!(
-        io::stdout().lock(),
-        "floor   {ns:8.1} ns per operation; {trades} trades, total quantity {quantity}"
-    )?;
-    Ok(())
-}
-
-fn clear_auctions(args: &AuctionArgs) -> Result<(), Failure> {
-    for orders in auction_sizes(args.orders) {
-        let figures = auction::measure(orders, args.timing.passes.count(), 1);
-        let text = format!(
-            "{orders:9} orders: clear {:9.1} us, bare sort {:9.1} us, clear / sort = {:.2}; \
-             {} fills",
-            figures.clear_ns / 1e3,
-            figures.sort_ns / 1e3,
-            figures.ratio,
-            figures.fills
-        );
-        args.timing.output.print(&figures, &text)?;
-    }
-    Ok(())
-}
-
-fn clear_days(args: &JointArgs) -> Result<(), Failure> {
-    for orders in auction_sizes(args.orders) {
-        let bundles = usize::from(args.bundles);
-        let figures = joint::measure(orders, bundles, args.timing.passes.count(), 1);
-        let text = format!(
-            "{orders:9} orders: day-ahead {:9.1} us, plain auctions {:9.1} us, day-ahead / plain \
-             = {:.2}; {} of {} block orders accepted, {} paradoxically rejected, {} rounds",
-            figures.joint_ns / 1e3,
-            figures.plain_ns / 1e3,
-            figures.ratio,
-            figures.accepted,
-            figures.bundles,
-            figures.profitable,
-            figures.rounds
-        );
-        args.timing.output.print(&figures, &text)?;
-    }
-    Ok(())
-}
-
-fn settle(args: &SettleArgs) -> Result<(), Failure> {
-    let passes = args.timing.passes.count();
-    let figures = settlement::measure(args.points, args.orders as usize, passes, 1)
-        .map_err(|error| Failure::Failed(error.into()))?;
-    let text = format!(
-        "{} points, {} orders: {:.3} ms (auction {:.3} ms, settlement {:.3} ms); \
-         {} fills, {} postings",
-        figures.points,
-        figures.orders,
-        figures.total_ms,
-        figures.clear_ms,
-        figures.settle_ms,
-        figures.fills,
-        figures.postings
-    );
-    args.timing.output.print(&figures, &text)
-}
-
-fn state_root(args: &RootArgs) -> Result<(), Failure> {
-    let sizes = args.rows.map_or(ROOT_ROWS.to_vec(), |rows| vec![rows]);
-    for rows in sizes {
-        let figures = root::measure(rows, args.changed, args.timing.passes.count(), 1);
-        let text = format!(
-            "{rows:9} accounts, {} changed: {:8.1} us ({:6.1} ns each); full recalculation \
-             {:11.1} us; ratio {:.6}",
-            figures.changed,
-            figures.update_us,
-            figures.update_ns_each,
-            figures.whole_us,
-            figures.ratio
-        );
-        args.timing.output.print(&figures, &text)?;
     }
     Ok(())
 }
