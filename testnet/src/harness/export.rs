@@ -11,13 +11,11 @@ use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, parse_bundle};
 use wattle_formats::log::{Checkpoint, Note};
 use wattle_ordered::Map;
 use wattle_state::ledger::begins_batch;
-use wattle_state::ledger::{Ledger, SignatureCheck};
 
 /// A folder with `checkpoint` and `tile/`, opened for reading.
 #[derive(Debug)]
 pub struct Export {
     folder: PathBuf,
-    note: String,
     checkpoint: Checkpoint,
     genesis: Genesis,
 }
@@ -44,22 +42,9 @@ impl Export {
         let genesis = Genesis::parse(&signed)?;
         Ok(Self {
             folder: folder.to_owned(),
-            note,
             checkpoint,
             genesis,
         })
-    }
-
-    /// The export's directory.
-    #[must_use]
-    pub fn folder(&self) -> &Path {
-        &self.folder
-    }
-
-    /// The signed checkpoint.
-    #[must_use]
-    pub fn note(&self) -> &str {
-        &self.note
     }
 
     /// Size and root.
@@ -98,16 +83,6 @@ impl Export {
             bail!("the log has no batch");
         }
         take(&batch)
-    }
-
-    /// Applies every batch and compares the derived leaves, without checking signatures.
-    pub(crate) fn replay(&self) -> anyhow::Result<Ledger> {
-        let mut ledger = Ledger::with_signatures(&self.genesis, SignatureCheck::AlreadyVerified);
-        self.batches(&mut |leaves| Ok(ledger.apply_leaves(leaves).map(drop)?))?;
-        if ledger.root() != *self.checkpoint.root() {
-            bail!("the recording does not match its checkpoint");
-        }
-        Ok(ledger)
     }
 }
 
