@@ -102,7 +102,6 @@ pub async fn start(
         },
         addresses: config.peers.clone(),
         names: config.peer_names.clone(),
-        keeps_streams: true,
     };
     let (outbound, address) = swarm::start(settings, Arc::new(deliver), stop).await?;
     outbound.addresses().open(config);

@@ -89,6 +89,7 @@ pub mod sender;
 pub mod system;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod trust;
+pub mod version;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod witness;
 

@@ -39,7 +39,6 @@ pub(super) struct Health {
     /// The age of its last successful backup.
     backup_age_s: Option<u64>,
     /// The peers that it has just heard from.
-    #[serde(default)]
     pub(super) hears: Vec<NodeId>,
 }
 

@@ -43,7 +43,7 @@ pub(super) struct Gossip {
 }
 
 pub(super) struct Peer {
-    /// Its last report. An older version sends none.
+    /// Its last report.
     pub(super) health: Health,
     /// When it was last connected, or else first missed.
     seen: Instant,
@@ -75,16 +75,11 @@ fn cycle(members: usize) -> Duration {
 struct Message {
     /// The signed address records, which are left out while every peer has the same ones.
     addresses: Vec<String>,
-    /// An older version sends none, and so always gets the records.
-    #[serde(default)]
-    address_digest: Option<Hash>,
+    address_digest: Hash,
     health: Health,
-    /// An older version sends none, and replies with none.
-    #[serde(default)]
-    presence: Option<Presence>,
+    presence: Presence,
     /// The size and the root of its ledger.
-    #[serde(default)]
-    head: Option<(u64, Hash)>,
+    head: (u64, Hash),
 }
 
 impl Gossip {
@@ -174,17 +169,17 @@ impl Api {
         let (addresses, digest) = self.records_to_send(&connected);
         let message = Message {
             addresses,
-            address_digest: Some(digest),
+            address_digest: digest,
             health,
-            presence: Some(presence),
-            head: Some(head.await?),
+            presence,
+            head: head.await?,
         };
         let bytes = serde_json::to_vec(&message).expect("gossip is plain JSON");
         let replies = self.network.gossip().broadcast(connected, &bytes).await;
 
         let replies = replies
             .into_iter()
-            .filter_map(|(_, reply)| serde_json::from_slice(&reply?).ok());
+            .filter_map(|(_, reply)| serde_json::from_slice(&reply).ok());
         let replies = replies.collect();
         let precedence = self.ask(current).await?;
         let now_ms = elapsed_ms(started);
@@ -259,8 +254,11 @@ impl Api {
         let (members, _) = self.ask(addresses::members).await?;
         let from = call.from;
         let bytes = Some(&call.bytes).filter(|bytes| bytes.len() <= MESSAGE_BYTES_MAX);
-        let Some(message) = bytes.and_then(|bytes| serde_json::from_slice::<Message>(bytes).ok())
-        else {
+        let message = bytes.map(|bytes| serde_json::from_slice::<Message>(bytes));
+        let Some(Ok(message)) = message else {
+            if message.is_some() {
+                self.network.report_incompatible(from);
+            }
             self.network.gossip().respond(call, Vec::new());
             return Ok(());
         };
@@ -272,20 +270,17 @@ impl Api {
             health: message.health,
             seen: Instant::now(),
             heard: Some(Instant::now()),
-            address_digest: message.address_digest,
+            address_digest: Some(message.address_digest),
         };
         self.gossip.peers().insert(from, peer);
 
-        let others = message
-            .presence
-            .map(|presence| relay.exchange(from, presence, elapsed_ms(started)));
-        let reply = serde_json::to_vec(&others.unwrap_or_default());
+        let others = relay.exchange(from, message.presence, elapsed_ms(started));
+        let reply = serde_json::to_vec(&others);
         let reply = reply.expect("presences are plain JSON");
         self.network.gossip().respond(call, reply);
 
-        if let Some((size, root)) = message.head {
-            self.compare_ledger(from, size, root).await;
-        }
+        let (size, root) = message.head;
+        self.compare_ledger(from, size, root).await;
         Ok(())
     }
 

@@ -1,6 +1,5 @@
 //! Requests between nodes that bypass the replica, for webhook leases and for gossip.
-//!
-//! Each has its own protocol, which an older version declines without any other effect.
+//! Each has its own protocol.
 
 use std::io;
 use std::time::Duration;
@@ -15,7 +14,7 @@ use wattle_formats::limits::MEMBERS_MAX;
 use wattle_formats::registration::NodeId;
 use wattle_ordered::Map;
 
-use super::FRAME_TIMEOUT;
+use super::{FRAME_TIMEOUT, Outbound};
 
 pub(super) const WEBHOOKS: StreamProtocol = StreamProtocol::new("/wattle/webhooks/0");
 pub(super) const GOSSIP: StreamProtocol = StreamProtocol::new("/wattle/gossip/0");
@@ -27,8 +26,7 @@ const BROADCASTS_MAX: usize = 8;
 const TIMEOUT: Duration = FRAME_TIMEOUT;
 
 pub(super) type Behaviour = request_response::Behaviour<Codec>;
-/// A response, or `None` from a version without this protocol.
-type Reply = Option<Vec<u8>>;
+type Reply = Vec<u8>;
 
 /// A peer's request.
 #[derive(Debug)]
@@ -126,6 +124,7 @@ impl InFlight {
         &mut self,
         event: request_response::Event<Vec<u8>, Vec<u8>>,
         calls: &Calls,
+        outbound: &Outbound,
         member: impl FnOnce(&PeerId) -> Option<NodeId>,
     ) {
         let (id, reply) = match event {
@@ -147,14 +146,21 @@ impl InFlight {
                 Message::Response {
                     request_id,
                     response,
-                } => (request_id, Some(Some(response))),
+                } => (request_id, Some(response)),
             },
             request_response::Event::OutboundFailure {
-                request_id, error, ..
-            } => (
+                peer,
                 request_id,
-                matches!(error, OutboundFailure::UnsupportedProtocols).then_some(None),
-            ),
+                error,
+                ..
+            } => {
+                if matches!(error, OutboundFailure::UnsupportedProtocols)
+                    && let Some(node) = member(&peer)
+                {
+                    outbound.report_incompatible(node);
+                }
+                (request_id, None)
+            }
             _ => return,
         };
         if let Some((sender, reply)) = self.0.remove(&id).zip(reply) {

@@ -1,10 +1,8 @@
-//! Message framing, and the first release's protocol, in which each frame is a request acknowledged
-//! by one byte.
+//! Message framing, and the protocol in which each frame is a request acknowledged by one byte.
 //!
-//! `length of all (u32, little-endian) ‖ for each message: its length (u32) ‖ its bytes`. The next
-//! frame is sent only after the acknowledgment, which keeps frames in order and detects a peer that
-//! has stopped reading. This protocol is used with older nodes, and for messages that must precede
-//! a persistent stream (`kept`).
+//! `length of all (u32, little-endian) ‖ for each message: its length (u32) ‖ its bytes`. Requests
+//! carry the messages for which there is no persistent stream (`kept`): a node's introduction, and
+//! the notice of its removal.
 
 use super::MESSAGE_BYTES_MAX;
 use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};

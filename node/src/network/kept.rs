@@ -1,8 +1,7 @@
 //! Persistent streams of frames, one in each direction.
 //!
-//! The first release's protocol opens a stream per frame and waits for each response. Here frames
-//! are sent at once. The receiver periodically acknowledges how many it has read, so that a
-//! silently failed peer is detected.
+//! Frames are sent without waiting for a response. The receiver periodically acknowledges how many
+//! it has read, so that a silently failed peer is detected.
 
 use super::frame::{encode, read_frame};
 use super::outbound::Outbound;
@@ -33,30 +32,25 @@ const REOPEN_DELAY: Duration = Duration::from_millis(200);
 /// The callback for network events. It must not block.
 pub(super) type EventCallback = Arc<dyn Fn(NetworkEvent) + Send + Sync>;
 
-/// Why a stream stopped sending.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum StreamEndReason {
-    /// The peer's version does not support persistent streams.
-    OldPeer,
-    /// The peer has not read a frame in time.
-    Silent,
-}
-
-/// Sends a peer's queue over a stream, which is opened again whenever it breaks.
+/// Sends a peer's queue over a stream, which is opened again whenever it breaks. Returns when the
+/// peer has not read a frame in time.
 pub(super) async fn send(
     mut control: Control,
     peer: PeerId,
     node: NodeId,
     outbound: Outbound,
     callback: EventCallback,
-) -> StreamEndReason {
+) {
     loop {
         match timeout(FRAME_TIMEOUT, control.open_stream(peer, STREAM_PROTOCOL)).await {
-            Err(_) => return StreamEndReason::Silent,
-            Ok(Err(OpenStreamError::UnsupportedProtocol(_))) => return StreamEndReason::OldPeer,
+            Err(_) => return,
+            Ok(Err(OpenStreamError::UnsupportedProtocol(_))) => {
+                outbound.report_incompatible(node);
+                callback(NetworkEvent::Unreachable(node));
+            }
             Ok(Err(error)) => tracing::debug!(%node, %error, "cannot open a stream"),
             Ok(Ok(stream)) => match send_over(stream, node, &outbound).await {
-                Ok(ended) => return ended,
+                Ok(()) => return,
                 Err(error) => {
                     tracing::debug!(%node, %error, "stream failed");
                     callback(NetworkEvent::Unreachable(node));
@@ -67,11 +61,8 @@ pub(super) async fn send(
     }
 }
 
-async fn send_over(
-    stream: Stream,
-    node: NodeId,
-    outbound: &Outbound,
-) -> io::Result<StreamEndReason> {
+/// Returns without an error when the peer has not read a frame in time.
+async fn send_over(stream: Stream, node: NodeId, outbound: &Outbound) -> io::Result<()> {
     let (mut reader, mut writer) = stream.split();
     let wake = outbound.keep(node);
     // The send time of each unacknowledged frame.
@@ -92,7 +83,7 @@ async fn send_over(
                 unread.drain(..unread.len().min(read));
             }
             () = sleep_until(oldest + FRAME_TIMEOUT), if !unread.is_empty() => {
-                return Ok(StreamEndReason::Silent);
+                return Ok(());
             }
             () = wake.notified(), if unread.len() < FRAMES_UNREAD_MAX => {
                 while unread.len() < FRAMES_UNREAD_MAX {
@@ -103,7 +94,7 @@ async fn send_over(
                     unread.push_back(Instant::now());
                     let bytes = encode(&frame);
                     match timeout(FRAME_TIMEOUT, writer.write_all(&bytes)).await {
-                        Err(_) => return Ok(StreamEndReason::Silent),
+                        Err(_) => return Ok(()),
                         Ok(written) => written?,
                     }
                 }

@@ -7,10 +7,11 @@ use super::{Cause, MESSAGE_BYTES_MAX};
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::Notify;
+use wattle_client::version::Version;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::registration::NodeId;
-use wattle_ordered::Map;
+use wattle_ordered::{Map, Set};
 
 /// The most messages queued per peer. Beyond this, the oldest is dropped.
 const QUEUE_MESSAGES_MAX: usize = 1_024;
@@ -27,6 +28,8 @@ pub struct Outbound {
     dismissals: Arc<Mutex<Map<PublicKey, Vec<u8>>>>,
     /// A new peer list that the driver has not applied yet.
     peers: Arc<Mutex<Option<Vec<NodeRecord>>>>,
+    /// The peers whose version has been reported in the log.
+    incompatible: Arc<Mutex<Set<NodeId>>>,
     wake: Arc<Notify>,
     calls: Arc<Calls>,
     gossip: Arc<Calls>,
@@ -38,7 +41,7 @@ struct Queue {
     messages: VecDeque<Vec<u8>>,
     bytes: usize,
     connected: bool,
-    /// Wakes the task that sends over a persistent stream. Without one, the driver sends.
+    /// Wakes the task that sends over a persistent stream. Messages wait until there is one.
     sender: Option<Arc<Notify>>,
     /// Why the last dial failed.
     unreached: Option<Cause>,
@@ -53,6 +56,7 @@ impl Outbound {
             farewells: Arc::default(),
             dismissals: Arc::default(),
             peers: Arc::default(),
+            incompatible: Arc::default(),
             wake: Arc::new(Notify::new()),
             calls: Arc::default(),
             gossip: Arc::default(),
@@ -130,7 +134,7 @@ impl Outbound {
             .values()
             .filter(|queue| !queue.messages.is_empty())
         {
-            queue.sender.as_ref().unwrap_or(&self.wake).notify_one();
+            queue.wake_sender();
         }
     }
 
@@ -153,7 +157,7 @@ impl Outbound {
             queue.dropped += 1;
         }
         if queue.messages.len() >= QUEUE_MESSAGES_MAX / 8 || queue.bytes >= QUEUE_BYTES_MAX / 8 {
-            queue.sender.as_ref().unwrap_or(&self.wake).notify_one();
+            queue.wake_sender();
         }
         complete
     }
@@ -201,6 +205,29 @@ impl Outbound {
         }
     }
 
+    /// Logs once that a peer lacks a protocol, or uses it in a form that this node cannot read.
+    /// Such a peer cannot state its version, so the message covers both sides.
+    pub(crate) fn report_incompatible(&self, peer: NodeId) {
+        let mut reported = self
+            .incompatible
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        if reported.insert(peer) {
+            tracing::error!(
+                node = %peer,
+                "a peer runs an incompatible version; upgrade that node if it is older than {}, or \
+                 this node if that one is newer than {}",
+                Version::OLDEST_NODE,
+                Version::current()
+            );
+        }
+    }
+
+    #[cfg(test)]
+    pub(super) fn is_incompatible(&self, peer: NodeId) -> bool {
+        self.incompatible.lock().unwrap().contains(&peer)
+    }
+
     /// The last frame for a removed node.
     pub(super) fn take_farewell(&self, node: NodeId) -> Vec<Vec<u8>> {
         self.farewells().remove(&node).unwrap_or_default()
@@ -229,8 +256,8 @@ impl Outbound {
         }
     }
 
-    /// Resolves when something was queued.
-    pub(super) async fn queued(&self) {
+    /// Resolves when the peer list has changed.
+    pub(super) async fn peers_changed(&self) {
         self.wake.notified().await;
     }
 
@@ -247,6 +274,12 @@ impl Outbound {
 }
 
 impl Queue {
+    fn wake_sender(&self) {
+        if let Some(sender) = &self.sender {
+            sender.notify_one();
+        }
+    }
+
     fn frame(&mut self) -> Vec<Vec<u8>> {
         let mut frame = Vec::new();
         let mut bytes = 0;

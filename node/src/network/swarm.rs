@@ -71,25 +71,13 @@ mod behaviour {
     }
 }
 
-/// How a connected peer gets its messages.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum SendMode {
-    /// None are sent until this node's introduction has been answered.
-    Introduction,
-    /// Over a persistent stream, by a separate task.
-    Kept,
-    /// As requests, because the peer runs the first release.
-    Requests,
-}
-
 /// One other node of the park.
 struct Peer {
     node: NodeId,
     /// Its listen address. Without one, the peer has to dial this node.
     address: Option<Multiaddr>,
-    send_mode: SendMode,
-    /// The request that is on its way.
-    in_flight: Option<OutboundRequestId>,
+    /// This node's introduction, until it is answered. No other message is sent before that.
+    introducing: Option<OutboundRequestId>,
     /// The stream tasks for this peer, which are aborted when it is dropped.
     sender: JoinSet<()>,
     receivers: JoinSet<()>,
@@ -99,9 +87,6 @@ struct Peer {
     prefers_learned: bool,
     churn: ConnectionChurn,
 }
-
-/// A peer whose persistent stream ended, and the reason.
-type StreamEnd = (PeerId, kept::StreamEndReason);
 
 struct Driver {
     swarm: Swarm<Behaviour>,
@@ -124,11 +109,11 @@ struct Driver {
     control: Control,
     calls: InFlight,
     gossip: InFlight,
-    /// Incoming persistent streams, or `None` if they are disabled.
-    incoming: Option<IncomingStreams>,
-    /// Reports persistent streams that have ended.
-    stream_ends: UnboundedSender<StreamEnd>,
-    ended: UnboundedReceiver<StreamEnd>,
+    /// Incoming persistent streams.
+    incoming: IncomingStreams,
+    /// Reports the peers that have stopped reading their persistent stream.
+    report_silent: UnboundedSender<PeerId>,
+    silent: UnboundedReceiver<PeerId>,
 }
 
 /// What the network of one node needs to know.
@@ -143,8 +128,6 @@ pub(super) struct Settings {
     pub(super) addresses: Map<NodeId, SocketAddr>,
     /// The host names and ports of the others.
     pub(super) names: Map<NodeId, String>,
-    /// Whether to use persistent streams. Tests disable them to emulate the first release.
-    pub(super) keeps_streams: bool,
 }
 
 pub(super) async fn start(
@@ -179,13 +162,10 @@ pub(super) async fn start(
     }
     let outbound = Outbound::new();
     let mut control = swarm.behaviour().streams.new_control();
-    let incoming = settings
-        .keeps_streams
-        .then(|| control.accept(STREAM_PROTOCOL));
-    let incoming = incoming
-        .transpose()
+    let incoming = control
+        .accept(STREAM_PROTOCOL)
         .map_err(|error| NetworkError::Start(error.to_string()))?;
-    let (stream_ends, ended) = mpsc::unbounded_channel();
+    let (report_silent, silent) = mpsc::unbounded_channel();
     let addresses = settings.addresses.iter();
     let driver = Driver {
         swarm,
@@ -206,8 +186,8 @@ pub(super) async fn start(
         calls: InFlight::default(),
         gossip: InFlight::default(),
         incoming,
-        stream_ends,
-        ended,
+        report_silent,
+        silent,
     };
     tokio::spawn(driver.run(stop));
     Ok((outbound, address))
@@ -267,15 +247,12 @@ impl Driver {
         loop {
             tokio::select! {
                 event = self.swarm.select_next_some() => self.on_event(event),
-                Some((id, stream)) = next(&mut self.incoming) => self.on_stream(&id, stream),
-                Some((id, ended)) = self.ended.recv() => self.on_stream_ended(&id, &ended),
+                Some((id, stream)) = self.incoming.next() => self.on_stream(&id, stream),
+                Some(id) = self.silent.recv() => self.on_silent(&id),
                 Some((node, address)) = self.resolved.recv() => self.on_address(node, address),
                 Some(command) = outbound.calls().command() => self.on_command(command),
                 Some(command) = outbound.gossip().command() => self.on_gossip(command),
-                () = outbound.queued() => {
-                    self.apply_peer_list();
-                    self.send_all();
-                }
+                () = outbound.peers_changed() => self.apply_peer_list(),
                 _ = dial.tick() => {
                     self.dial();
                     self.dial_unknown();
@@ -348,8 +325,7 @@ impl Driver {
         Peer {
             node,
             address: self.addresses.get(&node).cloned(),
-            send_mode: SendMode::Introduction,
-            in_flight: None,
+            introducing: None,
             sender: JoinSet::new(),
             receivers: JoinSet::new(),
             dial_at: Instant::now() + wait,
@@ -475,11 +451,13 @@ impl Driver {
             SwarmEvent::Behaviour(BehaviourEvent::Frames(event)) => self.on_frame(event),
             SwarmEvent::Behaviour(BehaviourEvent::Calls(event)) => {
                 let member = |id: &PeerId| self.peers.get(id).map(|peer| peer.node);
-                self.calls.on_event(event, self.outbound.calls(), member);
+                self.calls
+                    .on_event(event, self.outbound.calls(), &self.outbound, member);
             }
             SwarmEvent::Behaviour(BehaviourEvent::Gossip(event)) => {
                 let member = |id: &PeerId| self.peers.get(id).map(|peer| peer.node);
-                self.gossip.on_event(event, self.outbound.gossip(), member);
+                self.gossip
+                    .on_event(event, self.outbound.gossip(), &self.outbound, member);
             }
             _ => {}
         }
@@ -516,36 +494,31 @@ impl Driver {
         if peer.churn.begin(Instant::now()) {
             tracing::info!(node = %peer.node, "connected");
         }
-        peer.send_mode = SendMode::Introduction;
         self.outbound.set_connected(peer.node, true);
         match self.introduction.clone() {
             Some(bytes) => {
                 let frames = &mut self.swarm.behaviour_mut().frames;
-                peer.in_flight = Some(frames.send_request(id, vec![bytes]));
+                peer.introducing = Some(frames.send_request(id, vec![bytes]));
             }
             None => self.keep(id),
         }
     }
 
-    /// Starts a task that sends a peer's queue over a persistent stream, if those are enabled.
+    /// Starts a task that sends a peer's queue over a persistent stream.
     fn keep(&mut self, id: &PeerId) {
         let Some(peer) = self.peers.get_mut(id) else {
             return;
         };
-        if self.incoming.is_none() {
-            peer.send_mode = SendMode::Requests;
-            return self.send(id);
-        }
-        peer.send_mode = SendMode::Kept;
         let control = self.control.clone();
         let outbound = self.outbound.clone();
         let sending = kept::send(control, *id, peer.node, outbound, self.callback.clone());
         let id = *id;
-        let ended = self.stream_ends.clone();
+        let report_silent = self.report_silent.clone();
         peer.sender.abort_all();
         peer.sender.spawn(async move {
+            sending.await;
             // The receiver is gone if the network is shutting down.
-            let _ = ended.send((id, sending.await));
+            let _ = report_silent.send(id);
         });
     }
 
@@ -559,20 +532,11 @@ impl Driver {
         }
     }
 
-    fn on_stream_ended(&mut self, id: &PeerId, ended: &kept::StreamEndReason) {
-        let Some(peer) = self.peers.get_mut(id) else {
-            return;
-        };
-        match ended {
-            kept::StreamEndReason::OldPeer => {
-                peer.send_mode = SendMode::Requests;
-                self.send(id);
-            }
-            kept::StreamEndReason::Silent => {
-                tracing::debug!(node = %peer.node, "peer is not reading messages");
-                // The peer may have failed silently, which only reconnecting can reveal.
-                let _ = self.swarm.disconnect_peer_id(*id);
-            }
+    fn on_silent(&mut self, id: &PeerId) {
+        if let Some(peer) = self.peers.get(id) {
+            tracing::debug!(node = %peer.node, "peer is not reading messages");
+            // The peer may have failed silently, which only reconnecting can reveal.
+            let _ = self.swarm.disconnect_peer_id(*id);
         }
     }
 
@@ -590,7 +554,7 @@ impl Driver {
             ),
             DisconnectLogging::AsBefore => {}
         }
-        peer.in_flight = None;
+        peer.introducing = None;
         peer.sender.abort_all();
         peer.receivers.abort_all();
         self.outbound.set_connected(peer.node, false);
@@ -643,17 +607,14 @@ impl Driver {
 
     fn on_answered(&mut self, id: &PeerId, request: OutboundRequestId) {
         if let Some(peer) = self.peers.get_mut(id)
-            && peer.in_flight == Some(request)
+            && peer.introducing == Some(request)
         {
-            peer.in_flight = None;
+            peer.introducing = None;
             // Only a response shows that the peer accepted this node: the dialer sees a connection
             // before the listener checks its allow list.
             peer.dial_pause = DIAL_PAUSE_MIN;
-            if peer.send_mode == SendMode::Introduction {
-                return self.keep(id);
-            }
+            self.keep(id);
         }
-        self.send(id);
     }
 
     fn on_lost(
@@ -667,50 +628,14 @@ impl Driver {
         };
         tracing::debug!(node = %peer.node, %error, "frame dropped");
         (self.callback)(NetworkEvent::Unreachable(peer.node));
-        if peer.in_flight == Some(request) {
-            peer.in_flight = None;
-            if peer.send_mode == SendMode::Introduction {
-                self.keep(id);
-            }
+        if peer.introducing == Some(request) {
+            peer.introducing = None;
+            self.keep(id);
         }
         if matches!(error, request_response::OutboundFailure::Timeout) {
             // The peer may have failed silently, which only reconnecting can reveal.
             let _ = self.swarm.disconnect_peer_id(*id);
-        } else {
-            self.send(id);
         }
-    }
-
-    fn send_all(&mut self) {
-        let ids: Vec<PeerId> = self.peers.keys().copied().collect();
-        for id in ids {
-            self.send(&id);
-        }
-    }
-
-    /// Sends the next frame to a peer that has answered the one before.
-    fn send(&mut self, id: &PeerId) {
-        let Some(peer) = self.peers.get_mut(id) else {
-            return;
-        };
-        if peer.send_mode != SendMode::Requests
-            || peer.in_flight.is_some()
-            || !self.swarm.is_connected(id)
-        {
-            return;
-        }
-        let frame = self.outbound.take_frame(peer.node);
-        if !frame.is_empty() {
-            peer.in_flight = Some(self.swarm.behaviour_mut().frames.send_request(id, frame));
-        }
-    }
-}
-
-/// The next incoming persistent stream.
-async fn next(incoming: &mut Option<IncomingStreams>) -> Option<(PeerId, Stream)> {
-    match incoming {
-        Some(incoming) => incoming.next().await,
-        None => std::future::pending().await,
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! A node needs responses from a majority of the voters, and no objection. Any two majorities share
 //! a node, which knows the previous holder's deliveries. Leases are independent of Raft leadership,
-//! because the leader may be an older version or have no route to the webhook.
+//! because the leader may have no route to the webhook.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -141,11 +141,7 @@ impl Leases {
             .broadcast(self.network.connected(), &request)
             .await;
         let mut slot = self.slot(webhook).await;
-        let votes = responses.into_iter().filter_map(|(peer, response)| {
-            // An older version never posts, so it has no objection.
-            let Some(bytes) = response else {
-                return Some((peer, true));
-            };
+        let votes = responses.into_iter().filter_map(|(peer, bytes)| {
             let response: Response = serde_json::from_slice(&bytes).ok()?;
             slot.merge(response.record);
             slot.pause(response.pause);

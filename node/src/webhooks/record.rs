@@ -32,7 +32,7 @@ impl Record {
         let sent = alerts
             .iter()
             .map(|it| (it.subject().to_owned(), (time, it.id.clone())));
-        // Each delivery of a fault is also kept by itself, in a form that older nodes can merge.
+        // Each delivery of a fault is also kept by itself, so that merged records count it.
         let faults = alerts
             .iter()
             .filter(|it| it.kind() == wattle_reports::alerts::Kind::BackupOverdue);

@@ -29,16 +29,11 @@ fn record(node: u64) -> NodeRecord {
     }
 }
 
-async fn listen(node: u64, keeps_streams: bool, peers: &[(u64, SocketAddr)]) -> TestNode {
-    listen_on("127.0.0.1:0", node, keeps_streams, peers).await
+async fn listen(node: u64, peers: &[(u64, SocketAddr)]) -> TestNode {
+    listen_on("127.0.0.1:0", node, peers).await
 }
 
-async fn listen_on(
-    address: &str,
-    node: u64,
-    keeps_streams: bool,
-    peers: &[(u64, SocketAddr)],
-) -> TestNode {
+async fn listen_on(address: &str, node: u64, peers: &[(u64, SocketAddr)]) -> TestNode {
     let settings = Settings {
         names: Map::new(),
         transport_seed: Zeroizing::new([node as u8; 32]),
@@ -50,7 +45,6 @@ async fn listen_on(
             .iter()
             .map(|(node, at)| (NodeId(*node), *at))
             .collect(),
-        keeps_streams,
     };
     let messages = Messages::default();
     let hears = Arc::clone(&messages);
@@ -81,30 +75,48 @@ async fn wait_until(condition: impl Fn() -> bool) {
         .unwrap();
 }
 
-/// Messages arrive in order for each combination of protocol versions.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nodes_with_and_without_persistent_streams_exchange_messages() {
-    for (first_keeps, second_keeps) in [(true, true), (true, false), (false, true)] {
-        let first = listen(1, first_keeps, &[]).await;
-        let second = listen(2, second_keeps, &[(1, first.address)]).await;
-        wait_until(|| {
-            !first.outbound.connected().is_empty() && !second.outbound.connected().is_empty()
-        })
-        .await;
-        let sent: Vec<Vec<u8>> = (0..300u32)
-            .map(|number| number.to_le_bytes().repeat(1 + number as usize % 900))
-            .collect();
-        for message in &sent {
-            assert!(first.outbound.send(NodeId(2), message.clone()));
-            assert!(second.outbound.send(NodeId(1), message.clone()));
-        }
-        for (heard, from) in [(&first, NodeId(2)), (&second, NodeId(1))] {
-            wait_until(|| heard.messages.lock().unwrap().len() == sent.len()).await;
-            let heard = heard.messages.lock().unwrap();
-            let expected = sent.iter().map(|message| (from, message.clone()));
-            assert!(heard.iter().cloned().eq(expected));
-        }
+async fn messages_arrive_in_order_in_both_directions() {
+    let first = listen(1, &[]).await;
+    let second = listen(2, &[(1, first.address)]).await;
+    wait_until(|| {
+        !first.outbound.connected().is_empty() && !second.outbound.connected().is_empty()
+    })
+    .await;
+    let sent: Vec<Vec<u8>> = (0..300u32)
+        .map(|number| number.to_le_bytes().repeat(1 + number as usize % 900))
+        .collect();
+    for message in &sent {
+        assert!(first.outbound.send(NodeId(2), message.clone()));
+        assert!(second.outbound.send(NodeId(1), message.clone()));
     }
+    for (heard, from) in [(&first, NodeId(2)), (&second, NodeId(1))] {
+        wait_until(|| heard.messages.lock().unwrap().len() == sent.len()).await;
+        let heard = heard.messages.lock().unwrap();
+        let expected = sent.iter().map(|message| (from, message.clone()));
+        assert!(heard.iter().cloned().eq(expected));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn peer_without_persistent_streams_is_reported_as_incompatible() {
+    let node = listen(1, &[]).await;
+
+    // Nothing accepts streams on a bare swarm.
+    let mut peer = build(&Settings {
+        names: Map::new(),
+        transport_seed: Zeroizing::new([2; 32]),
+        network_key: [9; 32],
+        listen: "127.0.0.1:0".parse().unwrap(),
+        own: NodeId(2),
+        introduction: None,
+        addresses: Map::new(),
+    })
+    .unwrap();
+    peer.dial(multiaddr(node.address)).unwrap();
+    tokio::spawn(peer.for_each(|_| async {}));
+
+    wait_until(|| node.outbound.is_incompatible(NodeId(2))).await;
 }
 
 /// If only nodes that joined after the genesis lead, a new node knows nothing but their addresses.
@@ -124,7 +136,6 @@ async fn node_known_only_by_address_is_dialed_and_introduces_itself() {
         own: NodeId(node),
         introduction: Some(vec![node as u8; 7]),
         addresses: peers.iter().map(|at| (NodeId(1), *at)).collect(),
-        keeps_streams: true,
     };
     let (_stop, stopped) = watch::channel(false);
     let nobody: EventCallback = Arc::new(|_: NetworkEvent| {});
@@ -152,8 +163,8 @@ async fn ipv6_wildcard_listener_accepts_ipv4() {
         return;
     };
     drop(probe);
-    let first = listen_on("[::]:0", 1, true, &[]).await;
+    let first = listen_on("[::]:0", 1, &[]).await;
     let address = SocketAddr::from(([127, 0, 0, 1], first.address.port()));
-    let second = listen(2, true, &[(1, address)]).await;
+    let second = listen(2, &[(1, address)]).await;
     wait_until(|| !second.outbound.connected().is_empty()).await;
 }
