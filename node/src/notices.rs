@@ -54,7 +54,7 @@ impl Notices {
     }
 }
 
-/// Hides amounts of energy. The node does this so that it also covers older gateways.
+/// Hides amounts of energy. The node does this, so that it need not rely on the gateway.
 fn redact(text: &str) -> String {
     let parts = text
         .split_inclusive(" kWh")

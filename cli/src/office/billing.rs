@@ -112,10 +112,7 @@ pub(crate) fn run_contract(
 }
 
 fn status(park: &Park<'_>, registry: &Registry, output: &mut Output<'_>) -> Result<(), Failure> {
-    let status = park
-        .private_client(park.reader_key()?)
-        .billing(None)?
-        .unwrap_or_default();
+    let status = park.private_client(park.reader_key()?).billing(None)?;
     let from = rules(registry)?.from;
     let mut document = Document::new(tr!(
         "The billing rules apply from {}",

@@ -17,7 +17,6 @@ use wattle_words::{moment, shown};
 
 use crate::shared::arguments::participant;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TENANT_KEY, TREASURER_KEY};
-use crate::shared::client::records::explain_missing_route;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::{Output, short};
@@ -64,7 +63,7 @@ pub(crate) fn run(
             &args.participant,
         ),
     };
-    let mut found = explain_missing_route(park.private_client(signer.clone()).browser_keys())?;
+    let mut found = park.private_client(signer.clone()).browser_keys()?;
     if let Some(name) = name {
         let tenant = participant::find(&registry, name)?;
         found.keys.retain(|key| key.participant == Some(tenant));

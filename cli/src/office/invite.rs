@@ -1,8 +1,8 @@
 //! `wattle invite`: issues an invitation, and authorizes the browser that accepts it.
 
 use tr::tr;
+use wattle_client::Client;
 use wattle_client::api::{Invitation, JoinRequest};
-use wattle_client::{Client, ClientError};
 use wattle_defaults::browser;
 use wattle_formats::browser::{BrowserGrant, BrowserLimits, BrowserTerms, days_after};
 use wattle_formats::edition::NOTE_LIMITS;
@@ -22,7 +22,7 @@ use crate::shared::arguments::participant;
 use crate::shared::changes::{credit_offer, review};
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TENANT_KEY, TREASURER_KEY};
 use crate::shared::files::settings::Settings;
-use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::qr::write_qr;
 use crate::shared::terminal::question;
@@ -179,17 +179,7 @@ fn issue(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let invitation = client.invite(holder, hours).map_err(|error| {
-        if matches!(&error, ClientError::Problem(it) if it.status == 404) {
-            Failure::new(
-                Exit::Failure,
-                tr!("this node does not support invitations"),
-                tr!("ask the operator to upgrade wattled"),
-            )
-        } else {
-            error.into()
-        }
-    })?;
+    let invitation = client.invite(holder, hours)?;
     output.print(&invitation, |writer| {
         write_qr(writer, &invitation.url)?;
         line(writer, &invitation.url)?;
@@ -363,7 +353,7 @@ fn set_note_limit(limits: &mut BrowserLimits, default: &BrowserLimits, args: &In
 }
 
 fn note_limit_text(limit: Money, park: &Park<'_>) -> String {
-    if park.status.edition.map_or(0, |it| it.park) >= NOTE_LIMITS {
+    if park.status.edition.park >= NOTE_LIMITS {
         tr!(
             "It signs late fees and corrections of up to {}.",
             shown::amount(limit)

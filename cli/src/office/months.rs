@@ -45,7 +45,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let client = park.private_client(park.reader_key()?);
-    let unclosed = client.billing(None)?.unwrap_or_default().months;
+    let unclosed = client.billing(None)?.months;
     let report = client.months_report()?;
     let months = &report.billed;
     let wanted = args.month.or(report.restated.last().map(|it| it.month));

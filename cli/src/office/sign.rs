@@ -217,7 +217,7 @@ impl Signer<'_> {
     /// Deposits come first, because a payout may depend on them.
     fn waiting(&self) -> Result<Vec<PendingApproval>, Failure> {
         let deposits = Some(accounts::unconfirmed(&self.client)?).filter(|it| !it.is_empty());
-        let notes = self.client.billing(None)?.unwrap_or_default().pending_notes;
+        let notes = self.client.billing(None)?.pending_notes;
         let mut credits = accounts::unconfirmed_notes(&self.client)?;
         credits.retain(|it| notes.iter().all(|pending| pending.event != it.entry));
         let credits = Some(credits).filter(|it| !it.is_empty());
@@ -242,7 +242,7 @@ impl Signer<'_> {
         let others = others
             .chain(credits.map(PendingApproval::Credits))
             .chain(derived);
-        let changed = self.client.changes(None)?.unwrap_or_default().months;
+        let changed = self.client.changes(None)?.months;
         Ok(others
             .chain(changed.into_iter().map(PendingApproval::Changes))
             .chain(notes.into_iter().map(PendingApproval::Note))

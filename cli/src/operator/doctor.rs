@@ -255,7 +255,7 @@ fn observe(reminders: Reminders, settings: &Settings) -> Result<Observations, Fa
         0
     };
 
-    let faults = faults::fetch(&nodes, registry.as_ref(), settings)?;
+    let faults = faults::fetch(&nodes, settings)?;
     if registry.as_ref().is_some_and(Registry::hides_names) {
         registry = named_registry(&faults, settings).or(registry);
     }

@@ -14,7 +14,7 @@ use crate::shared::terminal::failure::{Exit, Failure};
 const PROGRAM: &str = "wattle-gateway";
 
 pub(crate) fn run(arguments: &[OsString]) -> Failure {
-    // A locale passes on `--lang` in a way that older gateways accept too.
+    // A locale passes on `--lang` without changing the arguments.
     let locale = match language::current_language() {
         Language::English => "C.UTF-8",
         Language::Chinese => "zh_CN.UTF-8",

@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::api::RecoveryStatus;
 use wattle_client::durable;
 use wattle_formats::event::Action;
 use wattle_formats::hash::Hash;
@@ -23,7 +22,6 @@ use wattle_words::terminal::line;
 
 use crate::shared::arguments::participant;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::shared::client::restore::nodes_too_old;
 use crate::shared::files::settings::Settings;
 use crate::shared::files::{folder, secret};
 use crate::shared::terminal::failure::Failure;
@@ -144,12 +142,8 @@ pub(crate) fn run(
     }
 }
 
-fn state<'a>(park: &'a Park<'_>) -> Result<&'a RecoveryStatus, Failure> {
-    park.status.recovery.as_ref().ok_or_else(nodes_too_old)
-}
-
 fn status(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
-    let state = state(park)?;
+    let state = &park.status.recovery;
     let mut lines = vec![match state.key {
         Some(key) => tr!("Recovery key: {}", key),
         None => tr!("The park has no recovery key. Add one: wattle recovery key --new FILE"),
@@ -196,7 +190,11 @@ fn propose(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let keys = signers(&args.signers, settings)?;
-    let mut request = Request::new(park.genesis.park(), state(park)?.previous, operation);
+    let mut request = Request::new(
+        park.genesis.park(),
+        park.status.recovery.previous,
+        operation,
+    );
     keys.iter().chain(&new).for_each(|key| request.approve(key));
     let Some(file) = &args.out else {
         return submit(park, request, &keys, output);
@@ -250,7 +248,7 @@ fn payout(
     reference: &str,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    if !state(&park)?.pending {
+    if !park.status.recovery.pending {
         return Err(Failure::usage(
             tr!("no recovery is in progress"),
             "wattle treasurer withdraw --participant NAME --amount CNY --reference TEXT",

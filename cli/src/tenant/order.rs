@@ -384,7 +384,7 @@ fn sellers_past(
         .ok()??
         .intervals;
     let billing = client.billing(Some(point.participant)).ok()?;
-    Some((recent, billing.unwrap_or_default().contracts))
+    Some((recent, billing.contracts))
 }
 
 /// A participant's open orders and available funds, if the key may read them.

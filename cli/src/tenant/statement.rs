@@ -10,7 +10,7 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_office::Period;
 use wattle_reports::estimates::Estimates;
-use wattle_reports::statement::{Account, moved};
+use wattle_reports::statement::Account;
 
 use crate::shared::client::accounts::{await_draft, current_lines, statements};
 use crate::shared::client::park::{Park, parts};
@@ -104,13 +104,7 @@ fn fetch(
         let life = (from.max(first), to.min(now));
         statements(client, participant, life, |one| join(&mut statement, one))?;
         outside(&mut statement, (from.max(now.next()), to))?;
-        let mut closing = i128::from(balance.0);
-        match client.closing_balance(participant, to)? {
-            Some(calculated) => closing = calculated.balance.0.into(),
-            None => statements(client, participant, (to.next(), now), |one| {
-                closing -= moved(&one);
-            })?,
-        }
+        let closing = client.closing_balance(participant, to)?.balance.0.into();
         if client.balance(participant)?.balance == balance {
             return Ok((statement, closing));
         }

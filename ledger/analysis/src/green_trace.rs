@@ -79,7 +79,7 @@ pub struct GreenTrace {
     /// The true-ups and notes of the period. `park` includes them and `points` does not, because a
     /// note names no point.
     pub restatements: Vec<Restatement>,
-    /// The park totals that an older node withholds after notes.
+    /// The park totals that are withheld, because they are unknown.
     pub withheld: Option<Withheld>,
     /// The estimated point-intervals of the whole park, if `points` has only some of its points.
     pub estimated_lines: u64,

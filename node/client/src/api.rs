@@ -80,7 +80,7 @@ pub use months::{
     MonthsReport, PointCharge, ReconciliationResponse, Resale,
 };
 pub use notice::{HELD_NOTICE, MeterNotice, MeterNotices, NOTICE_BYTES_MAX, OFF_GRID_NOTICE};
-pub use problem::{OVERLOADED, Problem, TLS_ONLY};
+pub use problem::{OVERLOADED, Problem, TLS_ONLY, UNKNOWN_PARAMETER, UNKNOWN_PATH_ADVICE};
 pub use profile::{Efficiency, LoadProfile, MeasuredInterval};
 pub use reading::{MeterReading, MeterRegisters, RegisterSegment};
 pub use recovery::{

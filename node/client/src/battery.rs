@@ -53,10 +53,10 @@ pub struct BatteryState {
     pub battery: String,
     /// The state of charge in percent, or `None` without a recent reading.
     pub level: Option<u8>,
-    /// The state of charge at which the gateway stops discharging. Older gateways omit it.
+    /// The state of charge at which the gateway stops discharging.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub least: Option<u8>,
-    /// The state of charge at which the gateway stops charging. Older gateways omit it.
+    /// The state of charge at which the gateway stops charging.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub most: Option<u8>,
     /// Its capacity, if reported.

@@ -4,6 +4,8 @@
 //! original outcome. A request that fails at one node therefore goes to the next, in rounds over
 //! all nodes, until the retry period ends. A response that is not Wattle's counts as a failure. A
 //! stale one is used only if no node has a current one; see [`Client::stale_ms`].
+//! A node of a version that this program cannot work with is skipped too, and the error then says
+//! which side to upgrade.
 
 mod billing;
 mod connection;
@@ -16,6 +18,7 @@ mod proxy;
 #[cfg(test)]
 mod tests;
 mod transport;
+mod version_check;
 
 pub use error::{ClientError, Refusal};
 pub use proxy::Proxy;
@@ -32,7 +35,6 @@ use crate::api::{
 use crate::request::Credentials;
 use crate::retry_after::Pause;
 use crate::trust::Trust;
-use efficiency::none_if_not_found;
 use serde::de::DeserializeOwned;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -223,9 +225,9 @@ impl Client {
 
     /// The responding node's status.
     pub fn status(&self) -> Result<Status, ClientError> {
-        self.get("/v1/status", false, |response| {
+        self.get(version_check::STATUS_PATH, false, |response| {
             let status: Status = response.json()?;
-            // Older nodes do not send the header.
+            // The header follows the loss of a leader only after two election timeouts.
             if status.leader.is_none() || status.catches_up_to.is_some() {
                 let age_ms = status.park_time_ms.0.saturating_sub(status.log_time_ms.0);
                 response.stale_ms = Some(age_ms);
@@ -389,13 +391,13 @@ impl Client {
         self.json(&format!("/v1/book?interval={}", interval.0))
     }
 
-    /// The open orders of `from` up to and including `to`. `None` if the node is too old.
+    /// The open orders of `from` up to and including `to`.
     pub fn order_books(
         &self,
         from: DeliveryInterval,
         to: DeliveryInterval,
-    ) -> Result<Option<OrderBooks>, ClientError> {
-        none_if_not_found(self.json(&format!("/v1/order-books?from={}&to={}", from.0, to.0)))
+    ) -> Result<OrderBooks, ClientError> {
+        self.json(&format!("/v1/order-books?from={}&to={}", from.0, to.0))
     }
 
     /// Clearing results of `from` up to and including `to`.
@@ -432,7 +434,7 @@ impl Client {
     }
 
     /// A participant's orders for delivery in `from` to `to` that closed without any fill, as
-    /// trades of zero energy. An older node reports none.
+    /// trades of zero energy.
     pub fn lapsed_orders(
         &self,
         participant: ParticipantId,
@@ -440,10 +442,7 @@ impl Client {
         to: DeliveryInterval,
     ) -> Result<Vec<Trade>, ClientError> {
         let target = range_query("trades", participant, from, to) + "&lapsed=true";
-        match self.private::<Trades>(&target) {
-            Err(ClientError::Problem(problem)) if problem.status == 400 => Ok(Vec::new()),
-            other => Ok(other?.trades),
-        }
+        Ok(self.private::<Trades>(&target)?.trades)
     }
 
     /// A participant's open bundles, and those of days that begin in `from` to `to`; needs
@@ -462,18 +461,14 @@ impl Client {
         self.private(&format!("/v1/balance?participant={participant}"))
     }
 
-    /// The balance with which a statement up to `last` closes; needs credentials. `None` from a
-    /// node that is too old to calculate it.
+    /// The balance with which a statement up to `last` closes; needs credentials.
     pub fn closing_balance(
         &self,
         participant: ParticipantId,
         last: DeliveryInterval,
-    ) -> Result<Option<crate::api::ClosingBalance>, ClientError> {
+    ) -> Result<crate::api::ClosingBalance, ClientError> {
         let query = format!("participant={participant}&interval={}", last.0);
-        match self.private(&format!("/v1/closing-balance?{query}")) {
-            Err(error) if error.is_not_found() => Ok(None),
-            other => other.map(Some),
-        }
+        self.private(&format!("/v1/closing-balance?{query}"))
     }
 
     /// Replaces the answering node's TLS certificate; needs a registrar's credentials.

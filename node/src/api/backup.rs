@@ -48,7 +48,7 @@ pub(super) async fn report(
     request: Request,
 ) -> Result<StatusCode, Failure> {
     reader.check_office()?;
-    // An older backup sends no body, and reports only successes.
+    // An empty body reports a success.
     let empty = format!("sha256={}", sha256(&[]));
     let report = match request.uri().query().filter(|query| *query != empty) {
         Some(_) => body::signed_json(request).await?,

@@ -142,8 +142,9 @@ impl IntoResponse for Failure {
 
 pub(super) async fn no_such_path(State(api): State<Api>, request: Request) -> Response {
     let failure = Failure::not_found(format!(
-        "{} was not found; see /openapi.json for the available endpoints",
-        request.uri().path()
+        "{} was not found; {}",
+        request.uri().path(),
+        wattle_client::api::UNKNOWN_PATH_ADVICE
     ));
     pages::no_such_page(&api, request, failure).await
 }

@@ -47,7 +47,7 @@ pub(super) fn status_of(api: &Api, view: &View) -> Status {
         applied: replica.applied_index(),
         park_time_ms: view.now,
         clock_speed: api.clock_speed,
-        clock_speed_now: Some(event_loop::speed(&api.clock)),
+        clock_speed_now: event_loop::speed(&api.clock),
         log_time_ms: clock.time,
         utc_offset_minutes: api.genesis.body().utc_offset_minutes,
         next_gate: clock.next_gate,
@@ -78,11 +78,11 @@ pub(super) fn status_of(api: &Api, view: &View) -> Status {
             .is_some_and(|tls| tls.has_retired_authority()),
         certificate_ends_ms: api.tls.as_ref().map(|tls| tls.ends()),
         notices: MeterNotices::of(api.notices.all(view.now)),
-        edition: Some(Edition {
+        edition: Edition {
             park: replica.edition(),
             node: EDITIONS.newest(),
-        }),
-        recovery: Some(super::recovery::status(&view.ledger().state().registry)),
+        },
+        recovery: super::recovery::status(&view.ledger().state().registry),
         version: env!("CARGO_PKG_VERSION").to_owned(),
     };
 

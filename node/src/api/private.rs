@@ -61,7 +61,7 @@ pub(super) async fn orders_of(
     Ok(OpenOrders {
         participant,
         orders,
-        schedules: Some(schedules),
+        schedules,
         log,
     })
 }

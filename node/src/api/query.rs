@@ -5,6 +5,7 @@ use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use std::fmt::Display;
 use std::str::FromStr;
+use wattle_client::api::UNKNOWN_PARAMETER;
 use wattle_ordered::Map;
 
 /// The value of a route's single path parameter.
@@ -35,7 +36,7 @@ impl Parameters {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
             if !known.contains(&name) {
                 return Err(Failure::malformed(format!(
-                    "unknown parameter {name:?}; this endpoint accepts {}",
+                    "{UNKNOWN_PARAMETER} {name:?}; this endpoint accepts {}",
                     known.join(", ")
                 )));
             }

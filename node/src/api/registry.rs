@@ -24,7 +24,7 @@ use wattle_office::records;
 pub(super) async fn keys(State(api): State<Api>) -> Result<Json<RegisteredKeys>, Failure> {
     let keys = api.ask(|view| {
         let state = view.ledger().state();
-        // Released clients reject a list that has an unknown role.
+        // `/v1/browser-keys` lists those of office browsers, and only to the office.
         let all = state
             .registry
             .keys()

@@ -404,7 +404,7 @@ fn a_tenant_lists_only_their_own_browser_keys() {
         let keys = client.browser_keys().unwrap().keys;
         assert_eq!(Vec::from_iter(keys.iter().map(|it| it.key)), expected);
     }
-    // Released clients cannot parse the role.
+    // The public list has no office browsers.
     let public = fixture.node.client().keys().unwrap().keys;
     assert!(public.iter().all(|it| it.role != Role::Clerk));
 }

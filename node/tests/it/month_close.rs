@@ -76,14 +76,7 @@ fn statement_is_the_balance(client: &Client) {
     let balance = client.balance(BUYER).unwrap().balance.0;
     assert_eq!(lines + funds + charges, balance);
     assert_eq!(funds, 100 * YUAN);
-    let closing = |last| {
-        client
-            .closing_balance(BUYER, last)
-            .unwrap()
-            .unwrap()
-            .balance
-            .0
-    };
+    let closing = |last| client.closing_balance(BUYER, last).unwrap().balance.0;
     assert_eq!([from, to].map(closing), [0, balance]);
     let kinds: Vec<ChargeKind> = statement.charges.iter().map(|one| one.kind).collect();
     let expected = [ChargeKind::Demand, ChargeKind::Fees, ChargeKind::Covered];

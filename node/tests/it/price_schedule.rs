@@ -255,7 +255,7 @@ fn quotes_and_advice_use_the_prices_of_the_delivery_interval() {
     market.set(terms(DAY, 415_500, 50_000));
     market.set(spot(later, 0, 1_000_000));
     market.set(spot_price(later, 120_000, true));
-    let mut registry = market.client.registry().unwrap();
+    let registry = market.client.registry().unwrap();
     let p = Price;
     for (side, at, limit, expected) in [
         (
@@ -318,12 +318,6 @@ fn quotes_and_advice_use_the_prices_of_the_delivery_interval() {
     market.set(terms(DAY, 415_500, 0));
     let open = market.private(BUYER).orders(BUYER).unwrap().orders;
     assert_eq!(open[0].reserved, Some(expected));
-    // A node of version 0.1 reports only the next gate's wheeling charge.
-    registry.fixed_terms.clear();
-    assert_eq!(
-        worst_case(&buy, &registry, genesis),
-        Some(Money(7_500_000_000))
-    );
 }
 
 /// A battery stores all 10 kWh of generation in each of two intervals, forgoing the feed-in price.

@@ -63,7 +63,7 @@ pub(super) fn run(
         }
         ContractCommand::List(ref who) => {
             let (client, participant) = reader(who, park)?;
-            let status = client.billing(participant)?.unwrap_or_default();
+            let status = client.billing(participant)?;
             let document = contracts::list(&status.contracts, registry, park.offset());
             output.document(&status.contracts, &document, PageFormat::Text)
         }
@@ -198,10 +198,7 @@ fn buyer_point(
 }
 
 fn find(id: u64, key: &SigningKey, park: &Park<'_>) -> Result<Option<SupplyContract>, Failure> {
-    let status = park
-        .private_client(key.clone())
-        .billing(None)?
-        .unwrap_or_default();
+    let status = park.private_client(key.clone()).billing(None)?;
     Ok(status
         .contracts
         .into_iter()

@@ -186,7 +186,7 @@ fn problems<'a>(
     park: &Park<'_>,
     registry: &Registry,
 ) -> Result<(Review<'a>, Vec<Warning>), Failure> {
-    let edition = park.status.edition.map_or(0, |edition| edition.park);
+    let edition = park.status.edition.park;
     let considered = Review {
         reconciliation,
         edition,
@@ -403,10 +403,7 @@ pub(super) fn withdraw(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(TREASURER_KEY)?;
-    let status = park
-        .private_client(key.clone())
-        .billing(None)?
-        .unwrap_or_default();
+    let status = park.private_client(key.clone()).billing(None)?;
     let month = month.or(status.months.first().map(|oldest| oldest.month));
     let month = month.ok_or(Rejection::MonthNotLocked)?;
     park.submit_plain(&key, approval::withdraw(month))?

@@ -43,7 +43,7 @@ pub(super) struct Notes {
 impl Notes {
     pub(super) fn fetch(client: &Client, of: Option<ParticipantId>) -> Result<Notes, Failure> {
         // In this order, a note that is countersigned in between is not missed.
-        let mut pending = client.billing(of)?.unwrap_or_default().pending_notes;
+        let mut pending = client.billing(of)?.pending_notes;
         let history = client.corrections(of)?;
         pending.retain(|own| {
             history

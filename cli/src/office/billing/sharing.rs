@@ -26,7 +26,7 @@ pub(super) fn run(
     }
     let office = park.office(registry);
     let key = park.key(REGISTRAR_KEY)?;
-    let status = park.private_client(key).billing(None)?.unwrap_or_default();
+    let status = park.private_client(key).billing(None)?;
     let mut points = Vec::from_iter(args.points.iter().copied().map(PointId));
     points.sort_unstable();
     points.dedup();

@@ -113,7 +113,7 @@ fn bill(
     match command {
         BillCommand::Record(args) => {
             let request = super::utility_bill::request(args, park.office(registry))?;
-            let status = treasury.client.billing(None)?.unwrap_or_default();
+            let status = treasury.client.billing(None)?;
             let plan = with_records(park, registry, &treasury.key, |records| {
                 pass_on::enter(&request, &status, park.office(registry), records)
             })??

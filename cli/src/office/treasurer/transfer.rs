@@ -2,8 +2,8 @@
 
 use tr::tr;
 use wattle_checks::participant::ParticipantLabel;
+use wattle_client::Client;
 use wattle_client::api::Registry;
-use wattle_client::{Client, ClientError};
 use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{ParticipantId, Role};
@@ -79,18 +79,7 @@ impl Treasury<'_> {
         let mut request = PaymentRequest::new(participant, args.amount, &args.reference);
         (request.date, request.is_separate) = (args.date, args.again);
         let (number, _) = wattle_reports::payment::split(&args.reference);
-        let recorded = match self.client.references(number) {
-            Err(ClientError::Problem(problem)) if problem.status == 404 => {
-                inform!(
-                    "{}",
-                    tr!(
-                        "the node runs an older version and cannot check for a duplicate reference"
-                    )
-                );
-                None
-            }
-            other => if_available(other)?,
-        };
+        let recorded = if_available(self.client.references(number))?;
         let recorded = recorded.into_iter().flat_map(|it| it.moved);
         for it in recorded.filter(|it| (it.amount >= Money::ZERO) == is_deposit) {
             let amount = shown::money(it.amount.0.unsigned_abs().into());
@@ -134,7 +123,7 @@ impl Treasury<'_> {
         Ok(())
     }
 
-    /// An older node cannot report this, and the payout does not depend on it.
+    /// The payout does not depend on this warning, so a failed request is ignored.
     pub(super) fn warn_of_prepayments(&self, payee: ParticipantId, amount: Money) {
         let office = self.park.office(self.registry);
         if let Ok(customers) = accounts::customers(&self.client, office)

@@ -48,7 +48,7 @@ pub(super) fn enter_again(
     let registry = treasury.registry;
     let key = &treasury.key;
     let mut request = request(args, park.office(registry))?;
-    let status = treasury.client.billing(None)?.unwrap_or_default();
+    let status = treasury.client.billing(None)?;
     let reason = args
         .reason
         .clone()

@@ -66,7 +66,7 @@ fn office_work(registry: &Registry, settings: &Settings) -> Result<Option<Vec<Pr
     let client = park.private_client(key);
     let browsers = browser_work(&client);
     let status = if has_ended_month {
-        client.billing(None)?
+        Some(client.billing(None)?)
     } else {
         None
     };

@@ -189,6 +189,10 @@ pub(super) fn outage_remedy() -> String {
 
 /// The problem to report for a node that does not answer.
 pub(super) fn unanswered_problem(url: &str, error: &ClientError) -> Problem {
+    if error.needs_upgrade() {
+        return problem(error.to_string(), "docs/guides/operator/upgrade.md");
+    }
+
     let start = outage_remedy();
     let text = match error {
         ClientError::Unreachable { tried } if !tried.is_empty() => tried[0].1.clone(),
@@ -306,7 +310,7 @@ fn missing_setup(seen: &Observations, essential: bool) -> Option<Problem> {
     let (status, registry) = newest(seen).zip(seen.registry.as_ref())?;
     let from = status.next_open();
     let offset = status.utc_offset_minutes;
-    let mut steps = start_plan::plan(registry, &Choices::default(), from, offset).ok()?;
+    let mut steps = start_plan::plan(registry, &Choices::default(), from, offset);
     steps.retain(|(_, action)| action.as_ref().map(start_plan::is_essential) == Some(essential));
     let missing: Vec<String> = steps.into_iter().map(|(what, _)| what).collect();
     let what = tr!("not active: {}", missing.join(", "));

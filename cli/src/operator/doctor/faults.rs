@@ -4,10 +4,10 @@ use tr::tr;
 use wattle_checks::fault::{self, consequences, describe_cause};
 use wattle_checks::membership::reaches_leader;
 use wattle_checks::node::{self, Problem};
-use wattle_client::api::{Fault, FaultCode, Registry, Status};
+use wattle_client::Credentials;
+use wattle_client::api::{Fault, FaultCode, Status};
 use wattle_client::clock::wall_ms;
 use wattle_client::roster::host;
-use wattle_client::{Client, Credentials};
 use wattle_formats::nodes::NodeStanding;
 use wattle_market::interval::Timestamp;
 
@@ -18,9 +18,6 @@ use crate::shared::files::secret;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 
-/// For an older node, which only knows the age of its last backup.
-const BACKUP_AGE_MAX_S: u64 = 600;
-
 /// One node's list.
 pub(super) struct NodeFaults<'a> {
     pub(super) status: &'a Status,
@@ -28,11 +25,7 @@ pub(super) struct NodeFaults<'a> {
 }
 
 /// The faults of all nodes that answered.
-pub(super) fn fetch(
-    nodes: &[ObservedNode],
-    registry: Option<&Registry>,
-    settings: &Settings,
-) -> Result<Vec<Fault>, Failure> {
+pub(super) fn fetch(nodes: &[ObservedNode], settings: &Settings) -> Result<Vec<Fault>, Failure> {
     let key = std::cell::LazyCell::new(|| {
         let names = [REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY, NODE_KEY];
         let path = names
@@ -47,7 +40,11 @@ pub(super) fn fetch(
         let client = settings.client_of(std::slice::from_ref(&node.url))?;
         let mut faults = match client.faults() {
             Ok(listed) => listed.faults,
-            Err(_) => of_older_node(&client, status, registry),
+            // The node has stopped since it sent its status, or is too busy to list its faults.
+            Err(_) => fault::reduce(
+                fault::of_answers(status, None, Timestamp(wall_ms())),
+                status,
+            ),
         };
         if faults.iter().any(|it| it.code.has_private_details())
             && let Some(key) = key.clone()
@@ -63,15 +60,6 @@ pub(super) fn fetch(
         lists.push(NodeFaults { status, faults });
     }
     Ok(merge(lists))
-}
-
-fn of_older_node(client: &Client, status: &Status, registry: Option<&Registry>) -> Vec<Fault> {
-    let mut faults = fault::of_answers(status, registry, Timestamp(wall_ms()));
-    let backup_age_s = client.backup().ok().and_then(|it| it.age_s);
-    if backup_age_s.is_none_or(|age| age > BACKUP_AGE_MAX_S) {
-        faults.push(Fault::new(FaultCode::BackupMissing, None));
-    }
-    fault::reduce(faults, status)
 }
 
 /// Merges the lists. A node's report on itself is the most recent. A node that is cut off from a

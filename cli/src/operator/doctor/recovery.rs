@@ -14,7 +14,7 @@ fn statuses(seen: &Observations) -> impl Iterator<Item = &Status> {
 
 /// Nodes that a restore has replaced.
 pub(super) fn problems(seen: &Observations) -> Vec<Problem> {
-    let restores = |status: &Status| status.recovery.as_ref().map_or(0, |it| it.restores.len());
+    let restores = |status: &Status| status.recovery.restores.len();
     let Some(newest) = statuses(seen).max_by_key(|status| (restores(status), status.tree_size))
     else {
         return Vec::new();
@@ -51,11 +51,7 @@ pub(super) fn warnings(seen: &Observations) -> Vec<Problem> {
             "wattle recovery replace computer",
         ));
     }
-    if statuses(seen).all(|status| {
-        status
-            .edition
-            .is_some_and(|edition| edition.park < edition.node)
-    }) {
+    if statuses(seen).all(|status| status.edition.park < status.edition.node) {
         let what = tr!(
             "the ledger has an older edition than the nodes, so an offline node can block newer \
              operations"

@@ -232,7 +232,7 @@ impl Machine<'_> {
                 }
                 progress.has_files = true;
                 folder::write_json(&self.data.join(PROGRESS_FILE), &progress)?;
-                // An older office has closed the connection by now.
+                // The node is installed, even if the office has closed the connection by now.
                 let _ = channel.send(&Receipt {
                     has_service: service::is_packaged(self.data),
                 });

@@ -265,11 +265,8 @@ fn registration_since(
     }
 }
 
-/// The members that the genesis does not name. Released nodes cannot read such a list.
+/// The members that the genesis does not name.
 pub(super) fn later_members(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
-    if park.status.edition.is_none() {
-        return Ok(Vec::new());
-    }
     let nodes = park.registry()?.nodes.into_iter();
     let members =
         nodes.filter(|node| node.standing.is_some() || node.wanted != Some(NodeStanding::Removed));
@@ -286,10 +283,7 @@ pub(super) fn finish_upgrade(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let edition = park
-        .status
-        .edition
-        .ok_or_else(crate::shared::client::restore::nodes_too_old)?;
+    let edition = park.status.edition;
     if edition.park >= edition.node {
         // The exit code is that of the rejection which the ledger would record.
         return Err(Failure::new(

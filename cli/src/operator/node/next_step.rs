@@ -99,10 +99,7 @@ fn renewal(policy: &OfficePolicy, status: &Status, registry: &Registry) -> Strin
     );
 
     // The office has signed the restore itself, so it needs nobody to confirm the ID.
-    let restore = status
-        .recovery
-        .as_ref()
-        .and_then(|recovery| recovery.restores.last());
+    let restore = status.recovery.restores.last();
     if let Some(restore) = restore.filter(|restore| !policy.has_accepted(&restore.id)) {
         commands += &format!(" --accept-recovery {}", restore.id);
     }

@@ -409,7 +409,7 @@ impl Setup<'_> {
     }
 
     fn summary(&self, node: &Node, client: Option<&Client>) -> Result<Summary, Failure> {
-        let billing = client.map(|it| it.billing(None)).transpose()?.flatten();
+        let billing = client.map(|it| it.billing(None)).transpose()?;
         let is_service = self.progress.is_service || units::serve(&self.office);
         let is_ending = node.is_attached && process::is_alone(&self.node_settings());
         let lifetime = match (is_service, is_ending) {

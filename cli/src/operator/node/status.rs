@@ -53,7 +53,6 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
             members = lines(&registry);
             members_size = size;
         }
-        // An older node lists no witnesses.
         let witnesses = match status {
             Some(_) => client.witnesses().unwrap_or_default(),
             None => Vec::new(),
@@ -95,11 +94,9 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
 fn edition_line(answers: &[Answer]) -> Option<String> {
     let statuses = answers.iter().filter_map(|answer| answer.status.as_ref());
     let editions = statuses.map(|status| status.edition);
-    let Some(park) = editions.clone().map(|it| Some(it?.park)).max()? else {
-        return Some(tr!("edition unknown"));
-    };
+    let park = editions.clone().map(|edition| edition.park).max()?;
 
-    let supported = editions.map(|it| Some(it?.node)).min().flatten();
+    let supported = editions.map(|edition| edition.node).min();
     Some(match supported.filter(|it| *it > park) {
         Some(newer) => tr!(
             "edition {0}; to record edition {1}, run: wattle node finish-upgrade",
@@ -340,11 +337,11 @@ mod tests {
     use crate::shared::client::registry_fixture::status;
 
     /// The line for a park of edition 8, whose nodes support these editions.
-    fn line(supported: &[Option<u32>]) -> Option<String> {
-        let answer = |node: &Option<u32>| Answer {
+    fn line(supported: &[u32]) -> Option<String> {
+        let answer = |&node: &u32| Answer {
             url: String::new(),
             status: Some(Status {
-                edition: node.map(|node| Edition { park: 8, node }),
+                edition: Edition { park: 8, node },
                 ..status(1)
             }),
             witnesses: Vec::new(),
@@ -355,10 +352,8 @@ mod tests {
 
     #[test]
     fn newer_edition_is_offered_only_if_every_node_supports_it() {
-        assert!(line(&[Some(9), Some(9)]).unwrap().contains("edition 9"));
-        assert_eq!(line(&[Some(9), Some(8)]).unwrap(), "edition 8");
-        assert_eq!(line(&[Some(9), None]).unwrap(), "edition 8");
-        assert_eq!(line(&[None]).unwrap(), "edition unknown");
+        assert!(line(&[9, 9]).unwrap().contains("edition 9"));
+        assert_eq!(line(&[9, 8]).unwrap(), "edition 8");
         assert_eq!(line(&[]), None);
     }
 }

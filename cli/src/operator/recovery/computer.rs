@@ -18,7 +18,7 @@ use wattle_words::terminal::line;
 use wattle_words::text::printable;
 
 use super::args::{ComputerArgs, SignerArgs};
-use super::{signers, state};
+use super::signers;
 use crate::shared::changes::review::print_unsigned;
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
 use crate::shared::files::settings::Settings;
@@ -114,7 +114,7 @@ impl Procedure<'_> {
     }
 
     fn recovery_key(&self, park: &Park<'_>) -> Result<SigningKey, Failure> {
-        let public = state(park)?.key;
+        let public = park.status.recovery.key;
         let key = signers(self.signers, self.settings)?
             .into_iter()
             .find(|it| Some(it.public()) == public);
@@ -197,7 +197,7 @@ impl Procedure<'_> {
 
 /// The ledger does not say where a key was made, so every key that the office can make is listed.
 fn survey(park: &Park<'_>, browsers: &[BrowserKey]) -> Result<Exposure, Failure> {
-    let recovery = state(park)?.key;
+    let recovery = park.status.recovery.key;
     let mut keys = park.client.keys()?.keys;
     keys.retain(|key| {
         key.revoked.is_none()

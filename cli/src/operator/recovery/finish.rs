@@ -9,7 +9,7 @@ use wattle_formats::recovery::Operation;
 use wattle_formats::registration::Role;
 
 use super::args::RequestArgs;
-use super::{propose, signers, state};
+use super::{propose, signers};
 use crate::shared::client::park::Park;
 use crate::shared::client::restore::{bills, replay};
 use crate::shared::files::meter_file;
@@ -31,7 +31,7 @@ pub(super) fn run(
     let signer = signers(&request.signers, settings)?.pop();
     let office = signer.map(|key| park.private_client(key));
     let mut awaits_close = false;
-    if state(&park)?.pending {
+    if park.status.recovery.pending {
         let replayed = replay::run(&park, false)?;
         awaits_close = replayed.outstanding.iter().any(|it| it.awaits_close);
         let is_complete = replayed.outstanding.iter().all(|it| it.awaits_close);
@@ -106,9 +106,6 @@ fn office_browsers(office: &Client) -> Result<usize, Failure> {
 
 fn is_closing(office: &Client) -> Result<bool, Failure> {
     let now = office.status()?.park_time_ms;
-    let mut months = office
-        .billing(None)?
-        .into_iter()
-        .flat_map(|status| status.months);
+    let mut months = office.billing(None)?.months.into_iter();
     Ok(months.any(|month| month.state == MonthState::Locked && month.closes_ms <= now))
 }

@@ -47,7 +47,8 @@ pub(crate) fn run(
         "{}",
         tr!("The billing rules apply from {}", park.interval_text(from))
     );
-    // Older nodes refuse this, and `doctor` then reports that it is missing.
+    // The park refuses this while a node's edition is unknown, and `doctor` then reports that it
+    // is missing.
     let leases = Action::ActivateRules {
         rules: RuleSet::Leases,
         from,

@@ -16,7 +16,6 @@ use wattle_words::table::Table;
 
 use crate::shared::arguments::time_argument::Moment;
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
-use crate::shared::client::records::explain_missing_route;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 
@@ -258,12 +257,12 @@ fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
 
 /// A node that hides names answers only a signed request.
 fn fetch(park: &Park<'_>) -> Result<RegisteredIdentifiers, Failure> {
-    explain_missing_route(match park.client.identifiers() {
+    match park.client.identifiers() {
         Err(ClientError::Problem(problem)) if problem.status == 401 => {
-            park.private_client(park.reader_key()?).identifiers()
+            Ok(park.private_client(park.reader_key()?).identifiers()?)
         }
-        other => other,
-    })
+        other => Ok(other?),
+    }
 }
 
 #[cfg(test)]

@@ -101,7 +101,7 @@ pub(super) fn run(
         .as_ref()
         .and_then(|_| office_key(park).ok())
     {
-        let status = if_available(park.private_client(key).billing(None))?.flatten();
+        let status = if_available(park.private_client(key).billing(None))?;
         start.observe(&status.unwrap_or_default());
     }
     let rows = read_rows(args, settings, park.office(registry))?;

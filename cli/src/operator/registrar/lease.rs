@@ -79,7 +79,7 @@ pub(super) fn run(
         } => {
             let key = park.key(REGISTRAR_KEY)?;
             let client = park.private_client(key.clone());
-            let status = client.billing(None)?.unwrap_or_default();
+            let status = client.billing(None)?;
             let mut unclosed = status.months.iter();
             let month = unclosed.find(|it| month.is_none_or(|month| it.month == month));
             let month = month.ok_or_else(|| {

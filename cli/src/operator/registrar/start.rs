@@ -10,7 +10,7 @@ use wattle_defaults::province;
 use wattle_defaults::start::Choices;
 use wattle_formats::billing::MonthCloseTerms;
 use wattle_formats::event::Action;
-use wattle_formats::record::{RECORD_EDITION, Record};
+use wattle_formats::record::Record;
 use wattle_formats::registration::RuleSet;
 use wattle_market::grid_bill::GridTerms;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -86,7 +86,7 @@ pub(super) fn run(
     let from = past.unwrap_or(park.status.next_open());
     let mut steps = Vec::new();
     let (choices, first_terms) = choices(args, park, registry)?;
-    let mut planned = plan(registry, &choices, from, park.offset())?;
+    let mut planned = plan(registry, &choices, from, park.offset());
     let first_terms = first_terms.map(|terms| Prices::Monthly(terms).action(from));
     planned.extend(first_terms.map(|action| (describe(&action), Some(action))));
     for action in planned.iter_mut().filter_map(|(_, action)| action.as_mut()) {
@@ -102,12 +102,9 @@ pub(super) fn run(
         .any(|(_, action)| action.as_ref().is_some_and(is_billing));
     let needs_edition =
         is_new || park.genesis.is_move_in() || HandReadings::need_edition(args, registry);
-    let mut recorded = park.status.edition.map_or(0, |it| it.park);
-    if let Some(edition) = park
-        .status
-        .edition
-        .filter(|it| needs_edition && it.node >= RECORD_EDITION)
-    {
+    let edition = park.status.edition;
+    let mut recorded = edition.park;
+    if needs_edition {
         let action = (edition.park < edition.node).then_some(Action::SetEdition(edition.node));
         planned.push((tr!("edition {}", edition.node), action));
         recorded = edition.node;
@@ -212,7 +209,7 @@ pub(super) fn run(
             (Some(action), Some((signable, key))) => {
                 let is_optional = is_billing(&action) || matches!(action, Action::SetEdition(_));
                 let recorded = match signable.sign(key, park) {
-                    // Older nodes reject it before it enters the ledger.
+                    // It is refused while a node's edition is unknown or too old.
                     Err(Failure::Described(told)) if is_optional && told.exit == Exit::Refused => {
                         inform!(
                             "{}",
@@ -285,11 +282,7 @@ fn names(
     park: &Park<'_>,
     registry: &Registry,
 ) -> Result<Option<(String, Option<Action>)>, Failure> {
-    let has_records = park
-        .status
-        .edition
-        .is_some_and(|it| it.node >= RECORD_EDITION);
-    let is_default = is_new && has_records && registry.points.is_empty();
+    let is_default = is_new && registry.points.is_empty();
     if !(args.hide_names || args.show_names || is_default) {
         return Ok(None);
     }

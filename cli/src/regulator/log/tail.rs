@@ -22,7 +22,6 @@ use super::view::resolve_participant;
 use crate::shared::arguments::participant;
 use crate::shared::client::market::{POLL_PAUSE, outlast_outage};
 use crate::shared::client::park::Park;
-use crate::shared::client::records::explain_missing_route;
 use crate::shared::exports::leaves::Leaves;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
@@ -141,11 +140,7 @@ pub(super) fn run(
         client: &client,
         tenant,
     };
-    let start = explain_missing_route(log.page(u64::MAX, None));
-    let start = start.map_err(|failure| match tenant {
-        Some(_) => failure.with_next(tr!("omit --follow to see your own entries")),
-        None => failure,
-    })?;
+    let start = log.page(u64::MAX, None)?;
     let find = |name: &String| participant::find(&client.registry()?, name);
     let mut selection = Selection {
         args,

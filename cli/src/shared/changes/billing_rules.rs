@@ -100,8 +100,5 @@ pub(crate) fn move_in_start(park: &Park<'_>) -> Result<Option<DeliveryInterval>,
     }
     let key = park.first_key(&[REGISTRAR_KEY, TREASURER_KEY, REGISTRAR_KEY])?;
     let status = park.private_client(key).billing(None)?;
-    Ok(tenants::move_in_start(
-        &park.genesis,
-        &status.unwrap_or_default(),
-    ))
+    Ok(tenants::move_in_start(&park.genesis, &status))
 }

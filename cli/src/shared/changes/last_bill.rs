@@ -46,10 +46,7 @@ fn ask_and_sign(settings: &Settings) -> Result<(), Failure> {
     }
 
     let key = park.key(REGISTRAR_KEY)?;
-    let status = park
-        .private_client(key.clone())
-        .billing(None)?
-        .unwrap_or_default();
+    let status = park.private_client(key.clone()).billing(None)?;
     let Some(month) = last_bill::first_month(&status, office) else {
         return Ok(());
     };

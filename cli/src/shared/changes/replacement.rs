@@ -248,9 +248,7 @@ pub(crate) fn record(
 }
 
 pub(crate) fn takes_records(park: &Park<'_>) -> bool {
-    park.status
-        .edition
-        .is_some_and(|it| it.park >= RECORD_EDITION)
+    park.status.edition.park >= RECORD_EDITION
 }
 
 /// Records the inputs of a correction, or keeps them in a file until the ledger takes them.

@@ -15,7 +15,6 @@ use wattle_words::shown;
 
 use crate::shared::arguments::rule_sets::RulesArg;
 use crate::shared::arguments::values::bounds_text;
-use crate::shared::terminal::failure::{Exit, Failure};
 
 pub(crate) fn is_billing(action: &Action) -> bool {
     matches!(
@@ -33,14 +32,9 @@ pub(crate) fn plan(
     choices: &Choices,
     from: DeliveryInterval,
     utc_offset_minutes: i16,
-) -> Result<Vec<(String, Option<Action>)>, Failure> {
-    let (Some(rules), Some(bounds)) = (registry.activated(), registry.bounds_later) else {
-        return Err(Failure::new(
-            Exit::Failure,
-            tr!("the node runs an older version that does not report its active rules"),
-            tr!("upgrade the node, or choose another with --url"),
-        ));
-    };
+) -> Vec<(String, Option<Action>)> {
+    let rules = registry.activated().unwrap_or_default();
+    let bounds = registry.bounds_later.filter(|bounds| bounds.is_set());
     let tariffs = registry.tariffs.iter();
     let tariffs = tariffs.filter(|row| row.id == TARIFF && row.from <= from);
     let setup = Setup {
@@ -51,7 +45,7 @@ pub(crate) fn plan(
             .and_then(|row| row.prices.clone()),
         calendar_years: registry.calendars.iter().map(|one| one.year).collect(),
         retail_max: retail_max(registry),
-        bounds: bounds.is_set().then_some((bounds.floor, bounds.cap)),
+        bounds: bounds.map(|bounds| (bounds.floor, bounds.cap)),
         participants: registry.participants.clone(),
         month_terms_from: registry.month_terms.first().map(|row| row.from),
     };
@@ -59,8 +53,9 @@ pub(crate) fn plan(
     let mut present: Vec<Action> = active
         .map(|&rules| Action::ActivateRules { rules, from })
         .collect();
-    if bounds.is_set() && choices.cap.is_none_or(|cap| cap == bounds.cap) {
-        let PriceBounds { floor, cap } = bounds;
+    if let Some(PriceBounds { floor, cap }) = bounds
+        && choices.cap.is_none_or(|chosen| chosen == cap)
+    {
         present.push(Action::SetPriceBounds { from, floor, cap });
     }
     // A park in operation switches rules only on request, because its hand-read meters need setup.
@@ -85,7 +80,7 @@ pub(crate) fn plan(
     });
     let described =
         |(action, is_missing): (Action, bool)| (describe(&action), is_missing.then_some(action));
-    Ok(steps.into_iter().map(described).collect())
+    steps.into_iter().map(described).collect()
 }
 
 /// Whether trading is unsafe without this step. `doctor` only warns about the others.
@@ -142,17 +137,13 @@ mod tests {
 
     fn missing_actions(registry: &Registry, cap: Option<Price>) -> Vec<Action> {
         let month_terms = None;
-        let steps = plan(registry, &Choices { cap, month_terms }, FROM, 480).unwrap();
+        let steps = plan(registry, &Choices { cap, month_terms }, FROM, 480);
         steps.into_iter().filter_map(|(_, action)| action).collect()
     }
 
     #[test]
     fn start_plan_adds_only_the_missing_park_settings() {
         let mut park = registry(&[]);
-        assert!(
-            plan(&park, &Choices::default(), FROM, 480).is_err(),
-            "a node of the first release"
-        );
         let any = PriceBounds {
             floor: Price::ZERO,
             cap: Price(wattle_market::limits::PRICE_MAX),

@@ -38,19 +38,10 @@ pub(crate) fn customer(
 
 /// Every participant's account, which needs an administrative key.
 pub(crate) fn customers(client: &Client, park: Park<'_>) -> Result<Vec<Customer>, Failure> {
-    let mut all = Vec::new();
-    for participant in &park.registry.participants {
-        let customer = customer(client, participant.id, park)?;
-        if customer.invoices.account.is_none() {
-            return Err(Failure::new(
-                Exit::Failure,
-                tr!("the node runs an older version that does not list payments"),
-                tr!("upgrade the node, or choose another with --url"),
-            ));
-        }
-        all.push(customer);
-    }
-    Ok(all)
+    let participants = park.registry.participants.iter();
+    participants
+        .map(|participant| Ok(customer(client, participant.id, park)?))
+        .collect()
 }
 
 /// The draft of one participant, or of all.
@@ -134,7 +125,7 @@ pub(crate) fn await_draft(
     participant: Option<ParticipantId>,
     last: DeliveryInterval,
 ) -> Result<bool, ClientError> {
-    let months = client.billing(participant)?.unwrap_or_default().months;
+    let months = client.billing(participant)?.months;
     Ok(months.iter().any(|open| open.first <= last) && client.draft(participant)?.is_some())
 }
 
@@ -189,20 +180,14 @@ pub(crate) fn summary(
     ))
 }
 
-/// The unconfirmed deposits that a client may see. An older node has none.
+/// The unconfirmed deposits that a client may see.
 pub(crate) fn unconfirmed(client: &Client) -> Result<Vec<UnconfirmedDeposit>, Failure> {
-    match client.unconfirmed_deposits() {
-        Err(ClientError::Problem(problem)) if problem.status == 404 => Ok(Vec::new()),
-        other => Ok(other?.deposits),
-    }
+    Ok(client.unconfirmed_deposits()?.deposits)
 }
 
 /// The same for the credit notes that a browser signed.
 pub(crate) fn unconfirmed_notes(client: &Client) -> Result<Vec<UnconfirmedDeposit>, Failure> {
-    match client.unconfirmed_notes() {
-        Err(ClientError::Problem(problem)) if problem.status == 404 => Ok(Vec::new()),
-        other => Ok(other?.deposits),
-    }
+    Ok(client.unconfirmed_notes()?.deposits)
 }
 
 /// What a payout must leave in an account until the treasurer has checked the deposits and notes.

@@ -32,7 +32,8 @@ pub(crate) fn current(settings: &Settings) -> Result<Settings, Failure> {
     settings.with_saved_login()
 }
 
-/// All members whose address can be found. An older node lists none, so each URL is asked too.
+/// All members whose address can be found. A node without TLS lists no API, so each URL is
+/// asked too.
 pub(crate) fn roster(settings: &Settings) -> Result<Roster, Failure> {
     let mut roster = Roster::read(settings.data_dir()?);
     for url in settings.urls().unwrap_or_default() {

@@ -35,7 +35,7 @@ use crate::shared::client::hand_readings::join;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY, parts};
 use crate::shared::exports::replay;
 use crate::shared::files::folder;
-use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::progress::Progress;
 
 /// The size limit of the files in [`corrections_directory`].
@@ -44,18 +44,6 @@ pub(crate) const CORRECTION_FILE_BYTES_MAX: u64 = 64 << 20;
 /// Holds the inputs of corrections until the park's edition lets the ledger record them.
 pub(crate) fn corrections_directory(park: &Park<'_>) -> Result<PathBuf, Failure> {
     Ok(park.settings.data_dir()?.join("corrections"))
-}
-
-/// Explains a route that the node does not have yet.
-pub(crate) fn explain_missing_route<T>(response: Result<T, ClientError>) -> Result<T, Failure> {
-    match response {
-        Err(ClientError::Problem(problem)) if problem.status == 404 => Err(Failure::new(
-            Exit::Failure,
-            tr!("the node is too old for this command"),
-            tr!("ask the operator to upgrade wattled"),
-        )),
-        other => Ok(other?),
-    }
 }
 
 /// Runs a planner with the data that a key may read.
@@ -306,7 +294,7 @@ impl Records for NodeRecords<'_> {
     }
 
     fn billing(&self) -> Option<BillingStatus> {
-        self.fetch(|client| client.billing(None))?
+        self.fetch(|client| client.billing(None))
     }
 
     fn credit_limit(&self, id: ParticipantId) -> Option<Money> {
@@ -324,7 +312,7 @@ impl Records for NodeRecords<'_> {
     }
 
     fn payee_statement(&self, payee: ParticipantId) -> Option<ChangeReport> {
-        self.fetch(|client| client.changes(Some(payee)))?
+        self.fetch(|client| client.changes(Some(payee)))
     }
 
     fn declarations(&self, year: u16) -> Option<Declarations> {
@@ -332,7 +320,7 @@ impl Records for NodeRecords<'_> {
     }
 
     fn own_tariffs(&self) -> Option<Vec<wattle_client::api::RegisteredTariff>> {
-        self.fetch(Client::own_tariffs)?
+        self.fetch(Client::own_tariffs)
     }
 
     fn open_orders(&self) -> Vec<OpenOrder> {

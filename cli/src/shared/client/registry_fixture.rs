@@ -17,6 +17,8 @@ pub(crate) fn registry(participants: &[(u32, &str)]) -> Registry {
         "tariffs": [],
         "terms": { "feed_in": 415_500, "export": 300_000, "wheeling": 50_000 },
         "factor": { "name": "f", "year": 2022, "milligrams_per_kwh": 420_000, "source": "s" },
+        "boundary": [], "month_terms": [], "calendars": [], "fixed_terms": [], "halted": false,
+        "log": { "committed": 0, "sealed": 0 },
     });
     serde_json::from_value(answer).unwrap()
 }
@@ -58,6 +60,11 @@ pub(crate) fn status(node: u64) -> Status {
             "frozen_keys": 0,
         },
         "disk_free_bytes": 50_000_000_000u64,
+        "clock_speed_now": 1, "learners": [], "unreached": [],
+        "silent": { "count": 0, "first": [] }, "notices": { "count": 0, "first": [] },
+        "edition": { "park": 1, "node": 1 },
+        "recovery": { "key": hash, "previous": hash, "pending": false, "restores": [] },
+        "sealing": wattle_client::api::Sealing::default(),
         "version": env!("CARGO_PKG_VERSION"),
     });
     serde_json::from_value(answer).unwrap()

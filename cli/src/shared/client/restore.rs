@@ -19,9 +19,7 @@ pub(crate) fn failure(error: ExportError, out: &Path, settings: &Settings) -> Fa
     let ExportError::Diverged { size } = error else {
         return error.into();
     };
-    let recovery = Park::open(settings)
-        .ok()
-        .and_then(|park| park.status.recovery);
+    let recovery = Park::open(settings).ok().map(|park| park.status.recovery);
     let known = verified::open(out, [])
         .ok()
         .and_then(|files| Lineage::read(&files).ok());

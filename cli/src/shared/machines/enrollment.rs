@@ -35,11 +35,10 @@ pub(crate) struct Application {
     pub(crate) api: String,
     /// Its host and port for other nodes.
     pub(crate) p2p: String,
-    /// The meters of its gateway. An older office does not know this, and its fingerprint differs.
+    /// The meters of its gateway.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) meters: Vec<GatewayMeter>,
-    /// Whether its keys have served a node. An older office does not know this, so the fingerprint
-    /// leaves it out.
+    /// Whether its keys have served a node. The fingerprint leaves this out.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) has_run: bool,
     /// The address from which it connects, if it wants to hear that the office sees another. The

@@ -245,6 +245,13 @@ impl From<ClientError> for Failure {
                     tr!("try again when the operator has finished the recovery"),
                 )
             }
+            ClientError::NodeTooOld { .. } => {
+                let next = tr!("ask the operator to upgrade wattled");
+                Failure::of(Exit::Failure, &error, &next)
+            }
+            ClientError::ProgramTooOld { .. } => {
+                Failure::of(Exit::Failure, &error, tr!("upgrade this program"))
+            }
             ClientError::Malformed { .. } => {
                 let next = tr!(
                     "check that --url points to a Wattle node of the same version as this client"

@@ -157,7 +157,7 @@ fn month(
     let now = DeliveryInterval::containing(park.status.park_time_ms);
     let period = Period::of(Span::Month, now, park.offset());
     let first = period.first.max(park.genesis.body().first_interval);
-    let contracts = client.billing(Some(tenant))?.unwrap_or_default().contracts;
+    let contracts = client.billing(Some(tenant))?.contracts;
     let total = accounts::totals(client, tenant, (first.min(now), now))?;
     Ok(Month {
         first: period.first,
@@ -196,11 +196,7 @@ fn shortfalls(
 
 /// When a key expires, if an invitation has authorized it.
 pub(super) fn expiry(key: &SigningKey, park: &Park<'_>) -> Result<Option<Timestamp>, ClientError> {
-    let all = match park.private_client(key.clone()).browser_keys() {
-        // A node from before invitations has no such route.
-        Err(ClientError::Problem(problem)) if problem.status == 404 => return Ok(None),
-        all => all?.keys,
-    };
+    let all = park.private_client(key.clone()).browser_keys()?.keys;
     let own = all.iter().find(|known| known.key == key.public());
     Ok(own.map(BrowserKey::expires))
 }
@@ -266,7 +262,7 @@ fn fetch_overview(
             .trades(whose, day, next.plus(ORDER_HORIZON_INTERVALS))?
             .trades;
         recent_fills.drain(..recent_fills.len().saturating_sub(FILLS_MAX));
-        waiting_offers = client.billing(Some(whose))?.unwrap_or_default().contracts;
+        waiting_offers = client.billing(Some(whose))?.contracts;
     }
     let own = registry.points.iter();
     let own = own.filter(|known| Some(known.point.participant) == whose);
@@ -312,7 +308,7 @@ fn best_offer(
 ) -> Result<Option<Offer>, Failure> {
     let next = park.status.next_open();
     let books = client.order_books(next, next.plus(ORDER_HORIZON_INTERVALS))?;
-    let periods = books.unwrap_or_default().periods;
+    let periods = books.periods;
     if periods.iter().all(|it| it.offers.is_empty()) {
         return Ok(None);
     }

@@ -162,10 +162,7 @@ impl SiteHistory {
         let wheeling = horizon(now).map(|at| (at, schedule.terms(at).wheeling));
         let feed_in = |at| registry.terms_of(point, at, &park.genesis).feed_in;
         let prices = prices(&schedule, lease.tariff, feed_in, &lines, from, now, &days)?;
-        let contracts = client
-            .billing(Some(participant))?
-            .into_iter()
-            .flat_map(|status| status.contracts);
+        let contracts = client.billing(Some(participant))?.contracts;
         let mut deliveries = trade::deliveries(&known.point, &client, now)?;
         if serves == ServedMeter::Main && !std::mem::take(&mut deliveries).is_empty() {
             warnings.push(tr!(
@@ -188,6 +185,7 @@ impl SiteHistory {
             sales,
             deliveries,
             supplies: contracts
+                .into_iter()
                 .filter_map(|contract| contract.at(park.status.next_open()))
                 .collect(),
             point,
@@ -276,7 +274,7 @@ fn point_load(
 ) -> Result<Vec<MeasuredInterval>, Failure> {
     let settled = lines.iter().filter_map(MeasuredInterval::of);
     let mut measured: Map<_, _> = settled.map(|own| (own.interval, own)).collect();
-    // Settlements lack late readings and the last hour. Older nodes have nothing else.
+    // Settlements lack late readings and the last hour.
     for first in (from.0..now.0).step_by(28 * 96).map(DeliveryInterval) {
         let last = first.plus(28 * 96).min(now).minus(1);
         let profile = client.load_profile((point.participant, point.id), first, last)?;

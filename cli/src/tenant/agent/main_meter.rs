@@ -158,6 +158,7 @@ mod tests {
         let reported = json!({
             "meter": 1, "registers": registers, "latest": registers[4], "adds_up": false,
             "segments": [segment(9, 0, 400), segment(13, 4, 500)], "open_from": 0,
+            "log": { "committed": 0, "sealed": 0 },
             "billing": {
                 "reads": [], "energies": [{ "interval": 11, "energy": 55 }], "prorated": false,
             },

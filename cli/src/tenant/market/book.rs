@@ -112,11 +112,10 @@ pub(crate) fn run(
 impl Report {
     /// The books of `first` and of this many `later` intervals.
     fn read(first: DeliveryInterval, later: u64, park: &Park<'_>) -> Result<Report, ClientError> {
-        // An older node lists no periods, so only the first interval is shown.
         let book = park.client.book(first)?;
         let listed = match later {
             0 => None,
-            _ => park.client.order_books(first, first.plus(later))?,
+            _ => Some(park.client.order_books(first, first.plus(later))?),
         };
 
         let is_single = listed.is_none();

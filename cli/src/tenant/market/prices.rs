@@ -96,7 +96,7 @@ fn spare_power(park: &Park<'_>, key: SigningKey) -> Result<Option<(Surplus, Docu
     let Ok(tenant) = park.holder(&key.public()) else {
         return Ok(None);
     };
-    let surplus = if_available(park.private_client(key).surplus())?.flatten();
+    let surplus = if_available(park.private_client(key).surplus())?;
 
     let registry = park.client.registry()?;
     let pool = pool_history(park)?;

@@ -176,7 +176,6 @@ impl Change {
                 let own = open
                     .schedules
                     .into_iter()
-                    .flatten()
                     .filter(|it| it.point == self.point);
                 entries.extend(own.flat_map(|it| it.entries));
                 if Participation::new(point, &entries)

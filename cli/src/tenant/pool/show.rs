@@ -19,7 +19,7 @@ use crate::shared::terminal::output::Output;
 #[derive(Debug, Serialize)]
 struct Instructions {
     points: Vec<Instruction>,
-    /// False if the node is too old to report more than the entry for the next gate closure.
+    /// Always true. Scripts may read this key.
     schedules_complete: bool,
     log: Extent,
 }
@@ -57,26 +57,15 @@ pub(crate) fn run(
         enrolled: known.enrolled,
         ask_limit: known.ask_limit,
         bid_limit: known.bid_limit,
-        schedule: match &open.schedules {
-            Some(all) => {
-                let own = all.iter().find(|one| one.point == known.point.id);
-                own.map(|one| one.entries.clone()).unwrap_or_default()
-            }
-            None => known.scheduled.into_iter().collect(),
-        },
+        schedule: (open.schedules.iter())
+            .find(|schedule| schedule.point == known.point.id)
+            .map_or_else(Vec::new, |schedule| schedule.entries.clone()),
     };
     let all = Instructions {
         points: points.iter().map(instruction).collect(),
-        schedules_complete: open.schedules.is_some(),
+        schedules_complete: true,
         log: open.log,
     };
-    if !all.schedules_complete {
-        let warning = tr!(
-            "warning: this node reports only the schedule entry for the next interval; ask \
-             the operator to upgrade it to see the full week"
-        );
-        inform!("{warning}");
-    }
     output.print(&all, |writer| {
         table(&all).write(writer, &tr!("this account has no metering point"))
     })
@@ -115,7 +104,7 @@ fn table(all: &Instructions) -> Table {
                 entry.bid_limit,
             );
         }
-        let rest = if one.schedule.is_empty() && all.schedules_complete {
+        let rest = if one.schedule.is_empty() {
             tr!("at all times")
         } else {
             tr!("outside the schedule")

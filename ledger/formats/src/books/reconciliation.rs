@@ -47,10 +47,10 @@ pub struct Reconciliation {
     /// The import on which the park's CO₂ rests.
     #[serde(default)]
     pub grid_import: Observed<WattHours>,
-    /// The emissions of that import. An older node has none.
+    /// The emissions of that import. Older stored copies have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub emissions: Option<Emissions>,
-    /// The solar energy. An older node and a month before the billing rules have none.
+    /// The solar energy. Older stored copies and a month before the billing rules have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub solar: Option<SolarAccount>,
     /// The common areas and losses that the tenants shared, as the office calculated them.
@@ -76,7 +76,7 @@ pub struct Reconciliation {
     /// Changes that office browsers signed since the previous close, or that start in the month.
     #[serde(default)]
     pub browser_changes: Vec<Change>,
-    /// What each tenant paid above the limit on resale prices. An older node has none.
+    /// What each tenant paid above the limit on resale prices. Older stored copies lack it.
     #[serde(default)]
     pub overcharge: Option<Overcharge>,
     /// The notes, reversed utility bills, changed opening balances and meter replacements.
@@ -172,7 +172,7 @@ pub struct MoneyBalance {
     pub true_ups: Money,
     /// The refunds under the resale cap, which the margin already deducts.
     pub cap_refunds: Money,
-    /// What the tenants owe for the month, after notes. An older node has none.
+    /// What the tenants owe for the month, after notes. Older stored copies have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owed_by_tenants: Option<Money>,
     /// What the landlord owes to those who sold more than they bought.

@@ -109,7 +109,7 @@ fn detected(status: &Status, code: FaultCode) -> Option<Problem> {
 
 /// Whether this is a testnet whose accelerated phase has ended, so that its meters are not read.
 pub fn is_left_running(status: &Status) -> bool {
-    status.clock_speed > 1 && status.clock_speed_now == Some(1)
+    status.clock_speed > 1 && status.clock_speed_now == 1
 }
 
 /// Problems for non-reporting meters, with their owners' names if the registry is given.

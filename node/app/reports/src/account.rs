@@ -31,7 +31,7 @@ pub struct Customer {
     /// Whether the customer pays in advance. That is so in a park that issues no bills, and if the
     /// customer's payment term, or else the park's, is zero days.
     pub is_prepaid: bool,
-    /// All documents in ledger order. Empty if the node is too old to report payments.
+    /// All documents in ledger order. Empty if the invoices come without their account.
     pub entries: Vec<Entry>,
     /// The node's response.
     pub invoices: Invoices,
@@ -83,7 +83,7 @@ pub fn fen(nano: i128) -> i128 {
     round_to_fen(nano).map_or(nano, |rounded| rounded.0.into())
 }
 
-/// The day on which a month closed. Older nodes always closed it on the 8th.
+/// The day on which a month closed. Without a recorded time, that is the 8th.
 pub(crate) fn issue_date(invoice: &Invoice, offset: i16) -> Date {
     let due = moment::of_month(invoice.month, offset).map(|(_, last)| last.final_run_due(offset));
     invoice

@@ -223,7 +223,7 @@ pub struct Daily {
     pub utc_offset_minutes: i16,
 }
 
-/// Released clients need numbers in the response, but a report gives null for what is withheld.
+/// The response has numbers throughout, but a report gives null for what is withheld.
 impl Serialize for Daily {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut value = serde_json::to_value(&self.days).map_err(S::Error::custom)?;

@@ -22,7 +22,7 @@ pub struct Footprint {
     pub is_green_measured: bool,
     /// The energy from neighbors and from the grid.
     pub purchased_wh: i128,
-    /// The location-based CO₂ of that energy. `None` if the node is too old to report it.
+    /// The location-based CO₂ of that energy. `None` if the days do not state it.
     pub co2_ug: Option<i128>,
     /// The same without the purchases that came with the park's certificates. `None` if the green
     /// energy is unknown.

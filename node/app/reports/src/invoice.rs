@@ -90,7 +90,7 @@ pub struct Bill {
     pub items: Vec<Item>,
     /// The month's charges, less sales.
     pub total: i128,
-    /// `None` if the node is too old to report payments.
+    /// `None` if the invoices come without their account.
     pub account: Option<AmountDue>,
     /// The current ledger balance, shown under rules that have no account position.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -20,7 +20,6 @@ pub struct Bundles {
     /// Auctioned block orders for days starting between `from` and `to` inclusive, in ledger order.
     pub closed: Vec<ClosedBundle>,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 

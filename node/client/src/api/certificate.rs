@@ -28,7 +28,6 @@ pub struct Certificates {
     /// Whether the response was truncated. If so, request a shorter period.
     pub is_cut: bool,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 
@@ -118,6 +117,5 @@ pub struct CertificateRecord {
     /// The participant's current holding.
     pub holding: WattHours,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }

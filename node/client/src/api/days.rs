@@ -16,15 +16,12 @@ pub struct Days {
     pub participant: ParticipantId,
     /// Local days with settled intervals, in order.
     pub days: Vec<Day>,
-    /// The view that the days show. Older nodes omit it.
-    #[serde(default)]
+    /// The view that the days show.
     pub view: View,
     /// The true-ups and notes that the days include.
-    #[serde(default)]
     pub restatements: Vec<Restatement>,
     /// Whether open months include all readings so far, as the draft bill does. Otherwise they omit
     /// readings that arrived after initial settlement.
-    #[serde(default)]
     pub is_drafted: bool,
     /// The `from` of the next request, if the range has more than 32 settled days.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -88,13 +85,13 @@ pub struct Day {
     /// The part of `given` in hours whose retail price was below the feed-in price.
     #[serde(default)]
     pub given_in_valley: WattHours,
-    /// How trading changes the rest of the bill. Older nodes omit it.
+    /// How trading changes the rest of the bill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trading: Option<TradingEffects>,
     /// The part of the usage in intervals without readings, such as all usage of a hand-read meter.
     #[serde(default)]
     pub unmeasured: WattHours,
-    /// The location-based CO₂ of all purchases, in micrograms. Older nodes omit it.
+    /// The location-based CO₂ of all purchases, in micrograms.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub co2_ug: Option<i64>,
 }

@@ -16,7 +16,6 @@ pub struct EventOutcome {
     /// The ledger entry index of the committed event.
     pub leaf: u64,
     /// The size of a sealed checkpoint that covers the entry; null if not yet sealed.
-    #[serde(default)]
     pub sealed: Option<u64>,
     /// One result per list item, or a single result if the action is not a list or was rejected
     /// entirely.
@@ -87,13 +86,11 @@ pub struct KeyStatus {
     /// The index of the entry that revoked or replaced the key.
     pub revoked: Option<u64>,
     /// Whether the key is frozen for double-signing. Only the registrar can unfreeze it.
-    #[serde(default)]
     pub frozen: bool,
     /// The sequence numbers that restores have skipped.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skipped: Vec<super::Skipped>,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 

@@ -15,7 +15,6 @@ pub struct EvidenceList {
     /// The files visible to the caller.
     pub evidence: Vec<EvidenceItem>,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 
@@ -31,7 +30,6 @@ pub struct EvidenceItem {
     #[serde(flatten)]
     pub about: EvidenceSubject,
     /// The incident's ledger record; null if not recorded.
-    #[serde(default)]
     pub recorded: Option<EvidencePlace>,
 }
 

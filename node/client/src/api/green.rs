@@ -32,14 +32,11 @@ pub struct GreenMonth {
     pub park: GreenPark,
     /// The participant's points, without `restatements`.
     pub points: Vec<GreenPoint>,
-    /// The view that the park totals show. Older nodes omit it.
-    #[serde(default)]
+    /// The view that the park totals show.
     pub view: View,
     /// The participant's true-ups and notes for the month.
-    #[serde(default)]
     pub restatements: Vec<Restatement>,
     /// The number of estimated point-intervals in the whole park.
-    #[serde(default)]
     pub estimated_lines: u64,
     /// The readings that the month awaits. The totals end before them, unless the whole month does.
     #[serde(default, skip_serializing_if = "Option::is_none")]

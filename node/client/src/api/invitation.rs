@@ -12,7 +12,7 @@ use wattle_market::interval::Timestamp;
 pub struct Invitation {
     /// The node's ID, a hyphen and 128 random bits in hex.
     pub id: String,
-    /// The link for the QR code. The park's ID follows a `#`, unless the node is older than 0.10.
+    /// The link for the QR code. The park's ID follows a `#`.
     pub url: String,
     /// The invited tenant; null for an office browser.
     pub participant: Option<ParticipantId>,

@@ -67,10 +67,13 @@ impl Registry {
         self.capacity.as_ref()?.leases.as_ref()
     }
 
-    /// All activated rule sets. `rules` omits the lease rules, which released clients cannot parse.
+    /// All activated rule sets. A node of version 0.11.0 leaves the lease rules out of `rules`.
     pub fn activated(&self) -> Option<Vec<RuleSet>> {
-        let leases = self.leases().map(|_| RuleSet::Leases);
-        Some(self.rules.clone()?.into_iter().chain(leases).collect())
+        let mut rules = self.rules.clone()?;
+        if self.leases().is_some() && !rules.contains(&RuleSet::Leases) {
+            rules.push(RuleSet::Leases);
+        }
+        Some(rules)
     }
 
     /// A point's tariff, rating and own prices in an interval.

@@ -29,7 +29,6 @@ pub struct Book {
     /// Offers, lowest price first.
     pub offers: Vec<Level>,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 
@@ -121,7 +120,6 @@ pub struct Prices {
     /// Intervals that had orders or are settled, in order.
     pub intervals: Vec<ClearedInterval>,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 
@@ -132,7 +130,6 @@ pub struct PriceIndex {
     /// Local days, in order.
     pub days: Vec<IndexedDay>,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 
@@ -221,11 +218,9 @@ pub struct OpenOrders {
     pub participant: ParticipantId,
     /// Open orders, by interval.
     pub orders: Vec<OpenOrder>,
-    /// The weekly surplus pool schedule of each of the participant's points. Older nodes omit it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub schedules: Option<Vec<PoolSchedule>>,
+    /// The weekly surplus pool schedule of each of the participant's points.
+    pub schedules: Vec<PoolSchedule>,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 
@@ -245,8 +240,7 @@ pub struct OpenOrder {
     pub quantity: WattHours,
     /// The limit price.
     pub limit: Price,
-    /// The collateral reserved for it. Nodes of version 0.1 omit it.
-    #[serde(default)]
+    /// The collateral reserved for it.
     pub reserved: Option<Money>,
 }
 
@@ -259,7 +253,6 @@ pub struct Trades {
     /// Fills, in ledger order.
     pub trades: Vec<Trade>,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 
@@ -319,7 +312,6 @@ pub struct Balance {
     /// Funds available for new orders, clamped to the 64-bit range.
     pub available: Money,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 

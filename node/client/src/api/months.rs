@@ -29,11 +29,10 @@ pub struct Invoices {
     /// Retroactive changes of prices, terms and the participant's tenancy.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub backdated: Vec<Backdated>,
-    /// Payments, notes and legal details. Older nodes omit them.
+    /// Payments, notes and legal details.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub account: Option<AccountHistory>,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 
@@ -43,7 +42,7 @@ pub struct Invoices {
 pub struct Invoice {
     /// The ledger entry index.
     pub leaf: u64,
-    /// The time the month was closed and charged. Older nodes omit it.
+    /// The time the month was closed and charged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub closed_ms: Option<Timestamp>,
     /// The month.
@@ -282,7 +281,6 @@ pub struct Months {
     /// The difference between grid charges collected and utility bills.
     pub residue: Money,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 
@@ -294,8 +292,7 @@ pub struct MonthsReport {
     /// The months as billed.
     #[serde(flatten)]
     pub billed: Months,
-    /// The same months restated. Empty for participants, and on older nodes.
-    #[serde(default)]
+    /// The same months restated. Empty for participants.
     pub restated: Vec<MonthTotals>,
 }
 

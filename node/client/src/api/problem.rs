@@ -6,6 +6,12 @@ use wattle_formats::rejection::Rejection;
 /// The problem name for a plain HTTP request to a node that requires TLS.
 pub const TLS_ONLY: &str = "tls_only";
 
+/// Every version ends the detail for a path that it does not serve with this advice.
+pub const UNKNOWN_PATH_ADVICE: &str = "see /openapi.json for the available endpoints";
+
+/// Every version begins the detail for a query parameter that it does not know with these words.
+pub const UNKNOWN_PARAMETER: &str = "unknown parameter";
+
 /// A problem document.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,6 +42,17 @@ impl Problem {
             detail: detail.into(),
             code: None,
             name: name.to_owned(),
+        }
+    }
+
+    /// Whether the node does not know the request's path, method or one of its parameters.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn is_unsupported_request(&self) -> bool {
+        match self.status {
+            400 => self.detail.starts_with(UNKNOWN_PARAMETER),
+            404 => self.detail.ends_with(UNKNOWN_PATH_ADVICE),
+            405 => true,
+            _ => false,
         }
     }
 

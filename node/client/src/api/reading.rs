@@ -18,7 +18,6 @@ pub struct MeterReading {
     /// The closing register reading; null if not reported.
     pub register: Option<WattHours>,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 
@@ -39,13 +38,11 @@ pub struct MeterRegisters {
     /// Whether interval energy can be added to the latest reading: the meter has no transformer
     /// ratio and has not been reset since.
     pub adds_up: bool,
-    /// The register segments of the requested intervals, in order. Older nodes return none.
-    #[serde(default)]
+    /// The register segments of the requested intervals, in order.
     pub segments: Vec<RegisterSegment>,
     /// The earliest interval for which readings are still accepted.
     pub open_from: DeliveryInterval,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 

@@ -38,28 +38,22 @@ pub struct Registry {
     /// Meters.
     pub meters: Vec<Meter>,
     /// Main meters at the park's utility connections.
-    #[serde(default)]
     pub boundary: Vec<BoundaryMeter>,
     /// Month close terms, by effective interval.
-    #[serde(default)]
     pub month_terms: Vec<RegisteredMonthTerms>,
     /// The first invoiced interval, if month close is activated.
-    #[serde(default)]
     pub month_close_from: Option<DeliveryInterval>,
     /// The first interval under the fairness rules, if activated.
-    #[serde(default)]
     pub fair_from: Option<DeliveryInterval>,
     /// Nodes.
     pub nodes: Vec<RegisteredNode>,
     /// Tariffs, by effective interval.
     pub tariffs: Vec<RegisteredTariff>,
     /// Holidays and working weekend days, by year.
-    #[serde(default)]
     pub calendars: Vec<Calendar>,
     /// The park's prices at the next gate closure. Estimated under spot pricing.
     pub terms: ParkTerms,
-    /// All versions of the fixed prices, earliest first. Nodes of version 0.1 omit them.
-    #[serde(default)]
+    /// All versions of the fixed prices, earliest first.
     pub fixed_terms: Vec<RegisteredTerms>,
     /// Spot pricing, if ever configured.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -72,23 +66,18 @@ pub struct Registry {
     pub grid: Vec<RegisteredGridTerms>,
     /// The emission factor at the next gate.
     pub factor: CarbonFactor,
-    /// Active and scheduled rule sets. Nodes of the first release omit them.
-    #[serde(default)]
+    /// Active and scheduled rule sets.
     pub rules: Option<Vec<RuleSet>>,
     /// The order price floor and cap at the next gate closure.
-    #[serde(default)]
     pub bounds: Option<PriceBounds>,
     /// The floor and cap after all scheduled changes take effect.
-    #[serde(default)]
     pub bounds_later: Option<PriceBounds>,
     /// Whether the market is halted for the interval of the next gate.
-    #[serde(default)]
     pub halted: bool,
     /// Meter attributes, once the billing rules are activated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub billing: Option<super::RegisteredBilling>,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 
@@ -136,7 +125,6 @@ pub struct RegisteredSpot {
     #[serde(default)]
     pub recent: Vec<Price>,
     /// The earliest past interval with no recorded spot price.
-    #[serde(default)]
     pub missing_since: Option<DeliveryInterval>,
 }
 
@@ -294,10 +282,8 @@ pub struct RegisteredPoint {
     /// The retail price at the next gate closure; null before the point is active.
     pub retail: Option<Price>,
     /// The schedule entry that overrides the standing instruction at the next gate closure.
-    #[serde(default)]
     pub scheduled: Option<ScheduleEntry>,
     /// The first interval in which the point is closed.
-    #[serde(default)]
     pub until: Option<DeliveryInterval>,
 }
 
@@ -349,16 +335,13 @@ pub struct RegisteredKey {
     /// The index of the entry that registered the key.
     pub added: u64,
     /// The index of the entry that revoked or replaced the key.
-    #[serde(default)]
     pub revoked: Option<u64>,
     /// Whether it is a meter key frozen for double-signing.
-    #[serde(default)]
     pub frozen: bool,
     /// Whether its access has ended without a revocation: the delegation is past its end, or the
     /// key's node was removed.
-    #[serde(default)]
     pub expired: bool,
-    /// The interval at whose start a delegated key expires. Older nodes do not report it.
+    /// The interval at whose start a delegated key expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<DeliveryInterval>,
 }
@@ -429,11 +412,9 @@ pub struct RegisteredTariff {
     pub from: DeliveryInterval,
     /// Its price at the next gate, or at its first interval if that is later.
     pub price: Price,
-    /// The tariff's lowest price. Nodes of the first release omit it.
-    #[serde(default)]
+    /// The tariff's lowest price.
     pub lowest: Option<Price>,
-    /// The full price schedule. Omitted for calendar tariffs and by nodes of the first release.
-    #[serde(default)]
+    /// The full price schedule. Omitted for calendar tariffs.
     pub prices: Option<Tariff>,
     /// The full price schedule of a tariff that varies by day type.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -11,8 +11,7 @@ use wattle_market::tariff::TariffId;
 use wattle_market::units::Price;
 
 impl Registry {
-    /// The park's prices by interval. A node of version 0.1 does not report scheduled changes of
-    /// the fixed terms, so those of its next gate are assumed to continue.
+    /// The park's prices by interval.
     pub fn price_schedule(&self, genesis: &Genesis) -> PriceSchedule<impl PriceRecords> {
         let registry = self;
         let genesis = genesis.body();
@@ -44,10 +43,7 @@ impl PriceRecords for RegistryPrices<'_, '_> {
             let day = registry.kind_of_day(at, genesis.utc_offset_minutes);
             return Some(Rates::Calendar(rates, day));
         }
-        // The earliest nodes serve only a tariff's price at the next gate.
-        let initial = genesis.tariffs.iter().find(|(id, _)| *id == tariff);
-        let initial = initial.filter(|_| row.from == genesis.first_interval);
-        let rates = row.prices.as_ref().or(initial.map(|(_, rates)| rates));
+        let rates = row.prices.as_ref();
         Some(rates.map_or(Rates::Fixed(row.price), Rates::Seasonal))
     }
 

@@ -26,14 +26,12 @@ pub struct Statement {
     /// Deposits and withdrawals recorded in the period.
     pub funds: Vec<Funds>,
     /// Monthly charges and credits for closed months that end in the period.
-    #[serde(default)]
     pub charges: Vec<Charge>,
     /// The sum of the lines' current credits.
     pub credit: Money,
     /// Net revenue under the grid-only baseline.
     pub grid_alone: Money,
     /// The ledger position of this response.
-    #[serde(default)]
     pub log: Extent,
 }
 
@@ -58,7 +56,7 @@ pub struct SettledLine {
     pub point: PointId,
     /// The retail price in the latest settlement with a result.
     pub retail: Price,
-    /// The feed-in price recorded at the latest settlement. Nodes of version 0.1 omit it.
+    /// The feed-in price recorded at the latest settlement.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub feed_in: Option<Price>,
     /// The settlement status.
@@ -127,8 +125,7 @@ pub struct Funds {
     pub time_ms: Timestamp,
     /// The amount.
     pub amount: Money,
-    /// The bank reference. Nodes of the first release omit it.
-    #[serde(default)]
+    /// The bank reference.
     pub reference: Option<String>,
 }
 

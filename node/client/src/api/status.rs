@@ -33,10 +33,8 @@ pub struct Status {
     pub park_time_ms: Timestamp,
     /// Park clock speed relative to real time. Always 1 outside a testnet.
     pub clock_speed: u32,
-    /// The current clock speed, which drops when a testnet is kept running. Nodes of the first
-    /// release omit it.
-    #[serde(default)]
-    pub clock_speed_now: Option<u32>,
+    /// The current clock speed, which drops when a testnet is kept running.
+    pub clock_speed_now: u32,
     /// The park time of the latest batch, used by all ledger rules.
     pub log_time_ms: Timestamp,
     /// The park's local clock, in minutes ahead of UTC.
@@ -54,12 +52,10 @@ pub struct Status {
     /// The latest sealed checkpoint.
     pub sealed: Option<Sealed>,
     /// Sealing progress. The park can keep committing entries while sealing is stalled.
-    #[serde(default)]
     pub sealing: Sealing,
     /// The voters.
     pub voters: Vec<NodeId>,
     /// Non-voting replicas.
-    #[serde(default)]
     pub learners: Vec<NodeId>,
     /// The size of the uncompacted Raft log, in bytes.
     pub window_bytes: u64,
@@ -72,16 +68,12 @@ pub struct Status {
     /// The target entry count while the node is syncing the ledger from peers.
     pub catches_up_to: Option<u64>,
     /// Counts of stored and recorded double-signing evidence.
-    #[serde(default)]
     pub evidence: EvidenceCounts,
     /// Meters with overdue readings.
-    #[serde(default)]
     pub silent: SilentMeters,
     /// Unreachable peers.
-    #[serde(default)]
     pub unreached: Vec<UnreachedNode>,
     /// Free disk space for the data directory, in bytes; null if unknown.
-    #[serde(default)]
     pub disk_free_bytes: Option<u64>,
     /// Whether `wal/` is an old copy that is missing data the node has signed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -102,14 +94,11 @@ pub struct Status {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub certificate_ends_ms: Option<Timestamp>,
     /// Meter faults reported to this node by gateways.
-    #[serde(default)]
     pub notices: MeterNotices,
-    /// The editions of the park and the node. Older nodes omit it.
-    #[serde(default)]
-    pub edition: Option<super::Edition>,
-    /// The recovery key and restores. Older nodes omit it.
-    #[serde(default)]
-    pub recovery: Option<super::RecoveryStatus>,
+    /// The editions of the park and the node.
+    pub edition: super::Edition,
+    /// The recovery key and restores.
+    pub recovery: super::RecoveryStatus,
     /// The software version.
     pub version: String,
 }
@@ -117,7 +106,7 @@ pub struct Status {
 impl Status {
     /// The clock's current speed, in milliseconds of park time per real millisecond.
     pub fn speed(&self) -> u64 {
-        u64::from(self.clock_speed_now.unwrap_or(self.clock_speed).max(1))
+        u64::from(self.clock_speed_now.max(1))
     }
 
     /// The next interval whose gate will still be open when an event arrives: a gate that closes

@@ -15,7 +15,7 @@ pub struct Surplus {
     pub hours: Vec<(u8, Option<WattHours>)>,
     /// Whether a plant is left out, because it is read by hand or has no readings.
     pub has_unknown: bool,
-    /// Whether tomorrow is a working day; null without any measured plant, and from older nodes.
+    /// Whether tomorrow is a working day; null without any measured plant.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub is_workday: Option<bool>,
 }

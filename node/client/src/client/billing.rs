@@ -1,72 +1,56 @@
-//! Requests under the billing rules. All need credentials, and accept nodes that predate them.
+//! Requests under the billing rules. All need credentials.
 //!
 //! Without a participant, an administrative key gets everyone's data and a tenant key its own.
 
-use serde::de::DeserializeOwned;
 use wattle_formats::books::Reconciliation;
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::interval::LocalMonth;
 
+use super::efficiency::none_if_not_found;
 use super::{Client, ClientError, PAUSE};
 use crate::api::ChangeReport;
 use crate::api::{
     BillingStatus, Corrections, Draft, DraftResponse, MonthsReport, Position, Prices,
     ReconciliationResponse, Statement,
 };
-use crate::api::{LogPage, Surplus};
+use crate::api::{Disputes, LogPage, RegisteredTariff, Requests, Surplus};
 
 impl Client {
-    /// Unclosed months, pending notes and solar contracts. `None` on an older node.
-    pub fn billing(&self, of: Option<ParticipantId>) -> Result<Option<BillingStatus>, ClientError> {
-        self.get_if_supported("/v1/billing?", of)
+    /// Unclosed months, pending notes and solar contracts.
+    pub fn billing(&self, of: Option<ParticipantId>) -> Result<BillingStatus, ClientError> {
+        self.private(&scoped("/v1/billing", of))
     }
 
-    /// The disputes of one participant or of all, with their answers. An older node has none.
-    pub fn disputes(
-        &self,
-        only: Option<ParticipantId>,
-    ) -> Result<crate::api::Disputes, ClientError> {
-        let query = only.map(|id| format!("?participant={id}"));
-        match self.private(&format!("/v1/disputes{}", query.unwrap_or_default())) {
-            Err(error) if error.is_not_found() => Ok(crate::api::Disputes::default()),
-            other => other,
-        }
+    /// The disputes of one participant or of all, with their answers.
+    pub fn disputes(&self, of: Option<ParticipantId>) -> Result<Disputes, ClientError> {
+        self.private(&scoped("/v1/disputes", of))
     }
 
-    /// The forms that wait for a signature. An older node has none.
-    pub fn requests(&self) -> Result<crate::api::Requests, ClientError> {
-        match self.private("/v1/requests") {
-            Err(error) if error.is_not_found() => Ok(crate::api::Requests::default()),
-            other => other,
-        }
+    /// The forms that wait for a signature.
+    pub fn requests(&self) -> Result<Requests, ClientError> {
+        self.private("/v1/requests")
     }
 
     /// Waits for the months in which the treasurer should see what browsers changed, or for one
-    /// payee's statement. `None` on an older node.
-    pub fn changes(
-        &self,
-        payee: Option<ParticipantId>,
-    ) -> Result<Option<ChangeReport>, ClientError> {
-        let Some(status) = self.billing(None)? else {
-            return Ok(None);
-        };
-        let target = format!("/v1/changes?min_entries={}&", status.log.committed);
+    /// payee's statement.
+    pub fn changes(&self, payee: Option<ParticipantId>) -> Result<ChangeReport, ClientError> {
+        let entries = self.billing(None)?.log.committed;
+        let target = scoped(&format!("/v1/changes?min_entries={entries}"), payee);
         loop {
-            match self.get_if_supported::<ChangeReport>(&target, payee)? {
-                Some(report) if report.pending => std::thread::sleep(PAUSE),
-                report => return Ok(report),
+            let report: ChangeReport = self.private(&target)?;
+            if !report.pending {
+                return Ok(report);
             }
+            std::thread::sleep(PAUSE);
         }
     }
 
-    /// The versions of the park's tariff that no utility bill has set. `None` on an older node.
-    pub fn own_tariffs(&self) -> Result<Option<Vec<crate::api::RegisteredTariff>>, ClientError> {
-        match self.get_if_supported::<ChangeReport>("/v1/changes?own_tariffs=true&", None) {
-            Err(ClientError::Problem(problem)) if problem.status == 400 => Ok(None),
-            report => Ok(report?.and_then(|it| it.own_tariffs)),
-        }
+    /// The versions of the park's tariff that no utility bill has set.
+    pub fn own_tariffs(&self) -> Result<Vec<RegisteredTariff>, ClientError> {
+        let report: ChangeReport = self.private("/v1/changes?own_tariffs=true")?;
+        Ok(report.own_tariffs.unwrap_or_default())
     }
 
     /// Up to 1,000 entries from `from` on, described in a language such as `en`. A follower passes
@@ -123,29 +107,26 @@ impl Client {
         }
     }
 
-    /// The unsold solar energy of recent days. `None` on an older node.
-    pub fn surplus(&self) -> Result<Option<Surplus>, ClientError> {
-        self.get_if_supported("/v1/surplus", None)
+    /// The unsold solar energy of recent days.
+    pub fn surplus(&self) -> Result<Surplus, ClientError> {
+        self.private("/v1/surplus")
     }
 
     /// Corrections, notes and disputes.
     pub fn corrections(&self, of: Option<ParticipantId>) -> Result<Corrections, ClientError> {
-        Ok(self
-            .get_if_supported("/v1/corrections?", of)?
-            .unwrap_or_default())
+        self.private(&scoped("/v1/corrections", of))
     }
 
     /// Waits for a draft on the current data. `None` without the billing rules.
     pub fn draft(&self, of: Option<ParticipantId>) -> Result<Option<Draft>, ClientError> {
-        let Some(status) = self.billing(of)? else {
-            return Ok(None);
-        };
-        let target = format!("/v1/draft?min_entries={}&", status.log.committed);
+        let entries = self.billing(of)?.log.committed;
+        let target = scoped(&format!("/v1/draft?min_entries={entries}"), of);
         loop {
-            match self.get_if_supported::<DraftResponse>(&target, of)? {
-                Some(response) if response.pending => std::thread::sleep(PAUSE),
-                response => return Ok(response.and_then(|response| response.draft)),
+            let response: DraftResponse = self.private(&target)?;
+            if !response.pending {
+                return Ok(response.draft);
             }
+            std::thread::sleep(PAUSE);
         }
     }
 
@@ -160,19 +141,14 @@ impl Client {
     }
 
     /// A statement whose open months include the node's latest draft. [`Client::draft`] waits until
-    /// that is current. An older node returns only what is posted.
+    /// that is current.
     pub fn current_statement(
         &self,
         of: ParticipantId,
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<Statement, ClientError> {
-        match self.private(&(super::range_query("statement", of, from, to) + "&draft=true")) {
-            Err(ClientError::Problem(problem)) if problem.status == 400 => {
-                self.statement(of, from, to)
-            }
-            result => result,
-        }
+        self.private(&(super::range_query("statement", of, from, to) + "&draft=true"))
     }
 
     /// Clearing results whose open months include the node's latest draft. Needs no credentials.
@@ -181,42 +157,32 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<Prices, ClientError> {
-        match self.json(&format!(
+        self.json(&format!(
             "/v1/prices?from={}&to={}&draft=true",
             from.0, to.0
-        )) {
-            Err(ClientError::Problem(problem)) if problem.status == 400 => self.prices(from, to),
-            result => result,
-        }
+        ))
     }
 
     /// Waits for a month's reconciliation, which needs an administrative key. `None` if the month
-    /// has neither a close nor a draft, and on an older node.
+    /// has neither a close nor a draft.
     pub fn reconciliation(&self, month: LocalMonth) -> Result<Option<Reconciliation>, ClientError> {
-        let Some(status) = self.billing(None)? else {
-            return Ok(None);
-        };
-        let target = format!(
-            "/v1/reconciliation?month={month}&min_entries={}",
-            status.log.committed
-        );
+        let entries = self.billing(None)?.log.committed;
+        let target = format!("/v1/reconciliation?month={month}&min_entries={entries}");
         loop {
-            match self.get_if_supported::<ReconciliationResponse>(&target, None)? {
-                Some(response) if response.pending => std::thread::sleep(PAUSE),
-                response => return Ok(response.and_then(|response| response.reconciliation)),
+            let response: ReconciliationResponse = self.private(&target)?;
+            if !response.pending {
+                return Ok(response.reconciliation);
             }
+            std::thread::sleep(PAUSE);
         }
     }
 
     /// The inputs of the correction that notes cite with this hash, if the ledger has them.
     pub fn correction_inputs(&self, evidence: Hash) -> Result<Option<Vec<u8>>, ClientError> {
         let target = format!("/v1/corrections/{evidence}");
-        match self.get(&target, true, |response| {
+        none_if_not_found(self.get(&target, true, |response| {
             Ok(std::mem::take(&mut response.body))
-        }) {
-            Err(ClientError::Problem(problem)) if problem.status == 404 => Ok(None),
-            result => result.map(Some),
-        }
+        }))
     }
 
     /// A snapshot of the current state, or of the state in which a month was locked. There is none
@@ -224,24 +190,16 @@ impl Client {
     pub fn state(&self, locked: Option<LocalMonth>) -> Result<Option<Vec<u8>>, ClientError> {
         let query = locked.map_or_else(String::new, |month| format!("?month={month}"));
         let mut snapshot = Vec::new();
-        match self.download(&format!("/v1/state{query}"), &mut snapshot) {
-            Err(ClientError::Problem(problem)) if problem.status == 404 => Ok(None),
-            result => result.map(|_| Some(snapshot)),
-        }
+        let downloaded = self.download(&format!("/v1/state{query}"), &mut snapshot);
+        none_if_not_found(downloaded.map(|_| snapshot))
     }
+}
 
-    fn get_if_supported<T: DeserializeOwned>(
-        &self,
-        prefix: &str,
-        of: Option<ParticipantId>,
-    ) -> Result<Option<T>, ClientError> {
-        let target = match of {
-            Some(id) => format!("{prefix}participant={id}"),
-            None => prefix.trim_end_matches(['?', '&']).to_owned(),
-        };
-        match self.private(&target) {
-            Err(ClientError::Problem(problem)) if problem.status == 404 => Ok(None),
-            result => result.map(Some),
-        }
+/// Limits a request to one participant, if there is one.
+fn scoped(target: &str, of: Option<ParticipantId>) -> String {
+    match of {
+        Some(id) if target.contains('?') => format!("{target}&participant={id}"),
+        Some(id) => format!("{target}?participant={id}"),
+        None => target.to_owned(),
     }
 }

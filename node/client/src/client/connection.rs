@@ -61,7 +61,7 @@ impl Client {
         self.fetch_update(url, &self.agent(url, &trust)).ok()?
     }
 
-    /// Fetches a node's trust update. Returns `None` for older nodes, which serve none.
+    /// Fetches a node's trust update. Returns `None` if the server, such as a mirror, has none.
     fn fetch_update(&self, url: &str, agent: &Agent) -> Result<Option<TrustUpdate>, ureq::Error> {
         let request = agent.get(format!("{url}/v1/trust")).config();
         let response = request.timeout_global(Some(self.timeout)).build().call()?;

@@ -12,7 +12,7 @@ use super::{Client, ClientError, Response, range_query};
 use crate::api::{Efficiency, LoadProfile};
 
 impl Client {
-    /// A point's measured intervals `from` to `to`. `None` if the node or point has no profile.
+    /// A point's measured intervals `from` to `to`. `None` if there is no such point.
     pub fn load_profile(
         &self,
         (participant, point): (ParticipantId, PointId),
@@ -23,7 +23,7 @@ impl Client {
         none_if_not_found(self.private(&format!("{target}&point={}", point.0)))
     }
 
-    /// A point's efficiency report, or `None` if the node or point has none. With a date such as
+    /// A point's efficiency report, or `None` if there is no such point. With a date such as
     /// `2026-07-01`, it evaluates a measure on that date instead of the recorded ones.
     pub fn efficiency<Report: DeserializeOwned>(
         &self,

@@ -3,6 +3,7 @@
 use super::Proxy;
 use crate::api::{OVERLOADED, Problem, TLS_ONLY};
 use crate::trust::describe_tls_error;
+use crate::version::Version;
 use tr::tr;
 use wattle_formats::rejection::Rejection;
 
@@ -65,6 +66,24 @@ pub enum ClientError {
         translated(&_0.detail)
     ))]
     Problem(Box<Problem>),
+    /// The node is older than [`Version::OLDEST_NODE`], or lacks something that this program needs.
+    #[error("{}", tr!("the node at {0} runs Wattle {1}, which is too old for this program ({2}); \
+         upgrade the node", url, version, Version::current()))]
+    NodeTooOld {
+        /// The address.
+        url: String,
+        /// The node's version.
+        version: Version,
+    },
+    /// The node is newer than this program, and one did not understand the other.
+    #[error("{}", tr!("the node at {0} runs Wattle {1}, which is too new for this program ({2}); \
+         upgrade this program", url, version, Version::current()))]
+    ProgramTooOld {
+        /// The address.
+        url: String,
+        /// The node's version.
+        version: Version,
+    },
     /// The answer is not what a node of this version sends.
     #[error("{}", tr!("unexpected response from {0}, which may not be a compatible Wattle node: {1}", url, reason))]
     Malformed {
@@ -88,6 +107,14 @@ impl ClientError {
             ClientError::Problem(problem) => is_node_fault(problem.status),
             _ => false,
         }
+    }
+
+    /// Whether the node or this program must be upgraded first.
+    pub fn needs_upgrade(&self) -> bool {
+        matches!(
+            self,
+            ClientError::NodeTooOld { .. } | ClientError::ProgramTooOld { .. }
+        )
     }
 
     pub(super) fn is_not_found(&self) -> bool {

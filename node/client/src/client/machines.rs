@@ -54,20 +54,13 @@ impl Client {
     /// Like [`Client::install_certificate`], even if the certificate is not yet valid by the
     /// node's clock.
     pub fn install_certificate_ignoring_clock(&self, pem: &[u8]) -> Result<(), ClientError> {
-        // An older node checks no dates, and would reject the parameter.
-        self.install_certificate(pem).or_else(|_| {
-            let hash = sha256(&[pem]);
-            let target = format!("/v1/tls-certificate?sha256={hash}&ignore_clock=true");
-            self.post(&target, true, pem, Duration::ZERO, Response::empty)
-        })
+        let hash = sha256(&[pem]);
+        let target = format!("/v1/tls-certificate?sha256={hash}&ignore_clock=true");
+        self.post(&target, true, pem, Duration::ZERO, Response::empty)
     }
 
-    /// Reports a round of a backup. An older node would take any report for a success, so it is not
-    /// told of a failure.
+    /// Reports a round of a backup.
     pub fn report_backup_round(&self, report: &BackupReport) -> Result<(), ClientError> {
-        if report.error.is_some() {
-            self.addresses()?;
-        }
         self.post_json("/v1/backup/report", report)
     }
 

@@ -2,18 +2,26 @@ use super::*;
 use crate::api::Problem;
 use std::io::{Read as _, Write as _};
 use std::net::TcpListener;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use wattle_formats::rejection::Rejection;
 
 /// Starts a server that sends a fixed response to each request and closes the connection.
 fn mock_server(answer: &str) -> String {
     let answer = answer.to_owned();
+    serve(move |_| answer.clone())
+}
+
+/// Starts a server whose response depends on the first bytes of the request.
+fn serve(respond: impl Fn(&[u8]) -> String + Send + 'static) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     std::thread::spawn(move || {
         for stream in listener.incoming() {
             let mut stream = stream.unwrap();
             let mut request = [0; 4096];
-            let _ = stream.read(&mut request).unwrap();
+            let read = stream.read(&mut request).unwrap();
+            let answer = respond(&request[..read]);
             let length = answer.split_once("\n\n").unwrap().1.len();
             let head = format!("\ncontent-length: {length}\nconnection: close\n\n");
             let answer = answer.replacen("\n\n", &head, 1);
@@ -179,6 +187,7 @@ fn lagging_node_cannot_cause_reuse_of_a_recorded_sequence_number() {
 
     let status = serde_json::json!({
         "key": key.public(), "role": Role::Treasurer, "next_sequence": 7, "added": 0,
+        "frozen": false, "log": { "committed": 1, "sealed": 0 },
     });
     let behind = Client::new(&[mock_server(&format!("HTTP/1.1 200 OK\n\n{status}"))]).unwrap();
     let event = outbox.sign(&behind, signer, action()).unwrap();
@@ -190,4 +199,93 @@ fn lagging_node_cannot_cause_reuse_of_a_recorded_sequence_number() {
         "{error}"
     );
     assert_eq!(outbox.waiting().unwrap(), [event]);
+}
+
+/// A node of `version` that gives `answer` to every request except that for its status, of which it
+/// sends only the part that every version has. Also returns how often the status was requested.
+fn node_of_version(version: &str, answer: &str) -> (String, Arc<AtomicUsize>) {
+    let status = serde_json::json!({ "park": Hash::ZERO, "version": version });
+    let answer = answer.to_owned();
+    let asked = Arc::new(AtomicUsize::new(0));
+    let counter = Arc::clone(&asked);
+    let url = serve(move |request| {
+        if request.starts_with(b"GET /v1/status ") {
+            counter.fetch_add(1, Ordering::Relaxed);
+            format!("HTTP/1.1 200 OK\n\n{status}")
+        } else {
+            answer.clone()
+        }
+    });
+    (url, asked)
+}
+
+fn problem_with_detail(status: u16, detail: &str) -> String {
+    let text = serde_json::to_string(&Problem::new(status, "name", detail)).unwrap();
+    format!("HTTP/1.1 {status} Status\n\n{text}")
+}
+
+#[test]
+fn misunderstanding_between_versions_names_the_side_to_upgrade() {
+    // These are the words of the released nodes.
+    let no_route = "/v1/keys was not found; see /openapi.json for the available endpoints";
+    let no_parameter = "unknown parameter \"draft\"; this endpoint accepts from, to";
+    for answer in [
+        &problem_with_detail(404, no_route),
+        &problem_with_detail(400, no_parameter),
+        "HTTP/1.1 200 OK\n\n{}",
+    ] {
+        let error = |version| {
+            let client = Client::new(&[node_of_version(version, answer).0]).unwrap();
+            client.keys().unwrap_err()
+        };
+
+        let older = error("0.10.0").to_string();
+        assert!(older.contains("runs Wattle 0.10.0"), "{older}");
+        assert!(older.ends_with("upgrade the node"), "{older}");
+        let newer = error("99.0.0").to_string();
+        assert!(newer.ends_with("upgrade this program"), "{newer}");
+        let same = error(env!("CARGO_PKG_VERSION"));
+        assert!(!same.needs_upgrade(), "{same}");
+    }
+}
+
+#[test]
+fn ordinary_answers_cost_no_request_for_the_version() {
+    let keys = serde_json::json!({ "keys": [], "log": { "committed": 7, "sealed": 0 } });
+    for answer in [
+        format!("HTTP/1.1 200 OK\n\n{keys}"),
+        problem_with_detail(404, "participant 9 was not found"),
+        problem_with_detail(400, "invalid interval"),
+    ] {
+        let (url, asked) = node_of_version("99.0.0", &answer);
+        let result = Client::new(&[url]).unwrap().keys();
+        assert!(
+            !result.is_err_and(|error| error.needs_upgrade()),
+            "{answer}"
+        );
+        assert_eq!(asked.load(Ordering::Relaxed), 0, "{answer}");
+    }
+}
+
+#[test]
+fn signed_request_to_a_node_that_is_too_old_fails_without_retries() {
+    let (url, asked) = node_of_version("0.10.0", "HTTP/1.1 204 No Content\n\n");
+    let credentials = Credentials {
+        park: Hash::ZERO,
+        key: wattle_formats::keys::SigningKey::from_seed(&[9; 32]),
+    };
+    let client = Client::new(&[url]).unwrap().with_credentials(credentials);
+    // Far longer than any test runs.
+    let client = client.with_retries(Duration::from_secs(3_600));
+
+    let error = client.report_meter_fault(MeterId(1), "").unwrap_err();
+    assert!(matches!(error, ClientError::NodeTooOld { .. }), "{error}");
+    assert_eq!(asked.load(Ordering::Relaxed), 1);
+}
+
+#[test]
+fn node_of_another_version_is_skipped_for_one_that_answers() {
+    let (outdated, _) = node_of_version("0.10.0", "HTTP/1.1 200 OK\n\n{}");
+    let client = Client::new(&[outdated, node(7, None)]).unwrap();
+    assert_eq!(client.keys().unwrap().log.committed, 7);
 }

@@ -55,7 +55,7 @@ impl Response {
         }
     }
 
-    fn read(result: HttpResult) -> Result<Response, ureq::Error> {
+    pub(super) fn read(result: HttpResult) -> Result<Response, ureq::Error> {
         let (head, body) = result?.into_parts();
         let text = |name| head.headers.get(name).and_then(|it| it.to_str().ok());
         let number = |name| text(name)?.parse::<u64>().ok();
@@ -159,7 +159,9 @@ impl Client {
             sent => {
                 let mut response = Response::read(sent).map_err(lost)?;
                 let unexpected = |it: &mut Response| Err(tr!("status {}", it.status).into());
-                response.interpret(url, target, &unexpected).map_err(failed)
+                let result = response.interpret(url, target, &unexpected);
+                self.check_version(url, target, &response, result)
+                    .map_err(failed)
             }
         }
     }
@@ -206,8 +208,9 @@ impl Client {
         // Retrying cannot produce an old checkpoint that no node has retained.
         let size = target.strip_prefix("/checkpoint/");
         let is_older = size.is_some_and(|size| size.parse::<u64>().is_ok());
-        let is_refusal =
-            |error: &ClientError| error.may_be_behind() || is_older && error.is_not_found();
+        let is_refusal = |error: &ClientError| {
+            error.may_be_behind() || error.needs_upgrade() || is_older && error.is_not_found()
+        };
         let send = |url: &str| self.send(url, |agent| send(agent, format!("{url}{target}")));
         let pause = Cell::new(Duration::ZERO);
         let ask = |url: &str| match Response::read(send(url)) {
@@ -217,11 +220,11 @@ impl Client {
                         .get()
                         .max(response.retry_after.min(retry_after::PAUSE_MAX)),
                 );
-                let current = self.check_fence(url, &response.restored);
-                (
-                    current.and_then(|()| response.interpret(url, target, parse)),
-                    response.stale_ms,
-                )
+                let result = self.check_fence(url, &response.restored).and_then(|()| {
+                    let result = response.interpret(url, target, parse);
+                    self.check_version(url, target, &response, result)
+                });
+                (result, response.stale_ms)
             }
             Err(error) => (
                 Err(Failure::unreachable(url, &error, self.proxy.as_ref())),

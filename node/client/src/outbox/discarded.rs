@@ -23,7 +23,8 @@ use crate::durable;
 pub struct Discarded {
     /// The event.
     pub event: SignedEvent,
-    /// Its entry in the lost ledger, unless an older client sent it or it had no outcome yet.
+    /// Its entry in the lost ledger, unless it had no outcome yet, or a journal from an earlier
+    /// version lacks it.
     pub entry: Option<u64>,
     /// Whether signing it again can have the same effect.
     pub is_repeatable: bool,

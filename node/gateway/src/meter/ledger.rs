@@ -25,7 +25,7 @@ const RETRY_MS: u64 = 3_600_000;
 pub(crate) struct View {
     /// Includes the latest register, even if that is outside the range.
     pub(crate) registers: BTreeMap<DeliveryInterval, WattHours>,
-    /// In order. Nodes of the first release return none.
+    /// In order.
     pub(crate) segments: Vec<RegisterSegment>,
     pub(crate) open_from: DeliveryInterval,
     /// Billing reads, which may have been typed in and then yield to the meter's own registers.

@@ -237,7 +237,7 @@ async fn account(
                 .filter(is_firm)
                 .collect(),
             orders: open.orders,
-            schedules: open.schedules.unwrap_or_default(),
+            schedules: open.schedules,
             points,
             now: CheckTime {
                 first: genesis.body().first_interval,

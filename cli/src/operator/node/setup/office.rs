@@ -60,7 +60,7 @@ impl Reviews {
         }
         let months = client.changes(None);
         self.asked = Instant::now();
-        let months = months.ok()?.unwrap_or_default().months;
+        let months = months.ok()?.months;
 
         let current = BTreeSet::from_iter(months.iter().map(ComparedMonth::newest_entry));
         let due = &(&current & &self.waiting) - &self.offered;
@@ -269,7 +269,7 @@ pub(super) fn report(result: Result<(), Failure>) {
 /// The entries of the forms, notes and deposits that wait for a signature.
 fn waiting(client: &Client) -> Result<BTreeSet<u64>, Failure> {
     let mut entries = BTreeSet::from_iter(client.requests()?.requests.iter().map(|it| it.entry));
-    let notes = client.billing(None)?.unwrap_or_default().pending_notes;
+    let notes = client.billing(None)?.pending_notes;
     entries.extend(notes.iter().map(|it| it.event));
     entries.extend(accounts::unconfirmed(client)?.iter().map(|it| it.entry));
     entries.extend(

@@ -65,7 +65,7 @@ impl Setup<'_> {
         let recovery = messages::suppressed(|| Park::open(&settings))?
             .status
             .recovery;
-        if recovery.is_some_and(|it| it.key.is_some()) {
+        if recovery.key.is_some() {
             if given.is_some_and(|it| !it.exists()) {
                 inform!(
                     "{}",
@@ -160,7 +160,7 @@ impl Setup<'_> {
         let settings = self.settings();
         let park = messages::suppressed(|| Park::open(&settings))?;
         let public = secret::read_key(&settings, recovery_key)?.public();
-        if park.status.recovery.as_ref().and_then(|it| it.key) != Some(public) {
+        if park.status.recovery.key != Some(public) {
             let what = tr!("{} is not this park's recovery key", recovery_key.display());
             return Err(Failure::usage(what, tr!("choose another file")));
         }

@@ -406,19 +406,17 @@ impl Setup<'_> {
         let settings = self.settings();
         let status = || messages::suppressed(|| Ok::<_, Failure>(Park::open(&settings)?.status));
 
-        if status()?.recovery.is_some_and(|it| it.pending) {
+        if status()?.recovery.pending {
             let finish = self.quietly("recovery finish --with-browsers", &[], &settings);
             let next = tr!("to see the details, run: wattle recovery finish");
             office::report(finish.map(drop).map_err(|it| it.with_next(next)));
         }
 
         let recovery = status()?.recovery;
-        Ok(recovery.and_then(|recovery| {
-            Some(RestoreSummary {
-                id: recovery.restores.last()?.id,
-                until_ms,
-                is_finished: !recovery.pending,
-            })
+        Ok(recovery.restores.last().map(|restore| RestoreSummary {
+            id: restore.id,
+            until_ms,
+            is_finished: !recovery.pending,
         }))
     }
 }

@@ -12,7 +12,6 @@ use wattle_formats::recovery::{Operation, Request};
 use wattle_formats::registration::Role;
 use zeroize::Zeroizing;
 
-use crate::operator::recovery::state;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY, meter_key};
 use crate::shared::client::records::if_available;
 use crate::shared::files::{folder, secret};
@@ -190,7 +189,11 @@ impl<'a> Replacer<'a> {
             role,
             key: new.public(),
         };
-        let mut request = Request::new(park.genesis.park(), state(&park)?.previous, operation);
+        let mut request = Request::new(
+            park.genesis.park(),
+            park.status.recovery.previous,
+            operation,
+        );
         [recovery, new]
             .into_iter()
             .for_each(|key| request.approve(key));

@@ -40,7 +40,7 @@ impl HandReadings {
         let mut planned = HandReadings::default();
         let is_asked = args.reading_day.is_some() || args.hand_read_pool.is_some();
         if edition < READING_PERIODS {
-            // An older node would accept the records, and ignore them.
+            // Under an earlier edition, the ledger would accept the records and ignore them.
             return if is_asked {
                 Err(nodes_too_old())
             } else {
@@ -104,10 +104,7 @@ fn change(args: &StartArgs, park: &Park<'_>) -> RuleChange {
         Switch::On => HandReadPool::Bounded,
         Switch::Off => HandReadPool::Excluded,
     });
-    change.is_new_park = park.genesis.billing().is_some()
-        && park
-            .status
-            .edition
-            .is_some_and(|it| it.park < RECORD_EDITION);
+    change.is_new_park =
+        park.genesis.billing().is_some() && park.status.edition.park < RECORD_EDITION;
     change
 }

@@ -52,10 +52,7 @@ fn store(month: LocalMonth, saved: &SavedBillTotals, park: &Park<'_>) -> Result<
 }
 
 fn restores(park: &Park<'_>) -> usize {
-    park.status
-        .recovery
-        .as_ref()
-        .map_or(0, |it| it.restores.len())
+    park.status.recovery.restores.len()
 }
 
 fn totals(draft: &DraftMonth) -> BTreeMap<String, i128> {

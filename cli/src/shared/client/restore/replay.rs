@@ -69,7 +69,7 @@ pub(crate) fn run(park: &Park<'_>, dismiss: bool) -> Result<ReplaySummary, Failu
     if unlisted.is_empty() && outbox.discarded()?.is_empty() {
         return Ok(done);
     }
-    let restores = park.status.recovery.iter().flat_map(|it| &it.restores);
+    let restores = &park.status.recovery.restores;
     let kept = restores.last().map_or(0, |restore| restore.size);
     let mut replay = Replay {
         park,
@@ -174,7 +174,7 @@ impl Replay<'_> {
         let status = self
             .office
             .as_ref()
-            .and_then(|office| office.billing(None).ok().flatten());
+            .and_then(|office| office.billing(None).ok());
         let mut months = status.into_iter().flat_map(|status| status.months);
         self.locked = months.find(|month| month.state == MonthState::Locked);
     }

@@ -141,8 +141,7 @@ impl Channel {
         self.send_bytes(&mut &[&serde_json::to_vec(message)?, &b"\n"[..]].concat()[..])
     }
 
-    /// Whether the answer has arrived. An office that needs the fingerprint first sends spaces, or
-    /// nothing if it is older.
+    /// Whether the answer has arrived. An office that needs the fingerprint first sends spaces.
     pub(crate) fn is_answered(&mut self) -> bool {
         let _ = self.1.set_read_timeout(Some(TIMEOUT / 5));
         let is_answered = self

@@ -29,8 +29,7 @@ const PATH: &str = "/join/";
 
 pub(super) struct Link {
     id: String,
-    /// A node before version 0.10 does not state it.
-    park: Option<Hash>,
+    park: Hash,
 }
 
 /// The node's address in a link, or an address itself.
@@ -44,15 +43,12 @@ impl Link {
     /// `None` if the text is only an address.
     pub(super) fn parse(text: &str) -> Option<Result<Link, Failure>> {
         let (_, rest) = text.trim().split_once(PATH)?;
-        let (id, park) = match rest.split_once('#') {
-            Some((id, park)) => (id, Some(hex::decode_array(park).map(Hash))),
-            None => (rest, None),
-        };
+        let (id, park) = rest.split_once('#').unwrap_or((rest, ""));
         let is_id = id
             .chars()
             .all(|sign| sign.is_ascii_hexdigit() || sign == '-');
 
-        Some(match park.transpose() {
+        Some(match hex::decode_array(park).map(Hash) {
             Ok(park) if is_id => Ok(Link {
                 id: id.to_owned(),
                 park,
@@ -67,17 +63,8 @@ impl Link {
     /// Pins the park only if it is the one that the link names.
     pub(super) fn check_park(&self, settings: &Settings) -> Result<(), Failure> {
         let path = settings.data_dir()?.join(GENESIS_FILE);
-        let Some(named) = self.park else {
-            if !path.exists() {
-                warn(&tr!(
-                    "this link does not name its park, so compare the park's ID with the office's"
-                ));
-            }
-            return Ok(());
-        };
-
         if path.exists() {
-            if trust::read_genesis(&path)?.park() == named {
+            if trust::read_genesis(&path)?.park() == self.park {
                 return Ok(());
             }
             return Err(Failure::new(
@@ -93,7 +80,7 @@ impl Link {
         let trusted = trust::of_external_server(settings.ca.as_deref())?;
         let client = settings.connect(settings.urls()?)?.with_trust(trusted);
         let genesis = client.discover()?;
-        if genesis.park() != named {
+        if genesis.park() != self.park {
             return Err(Failure::new(
                 Exit::Verification,
                 tr!("another park answers at this address than the one that issued the invitation"),

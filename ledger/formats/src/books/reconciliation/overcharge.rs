@@ -127,7 +127,7 @@ pub struct EnergyComparison {
     pub billed: WattHours,
     /// The import less any known export.
     pub supplied: WattHours,
-    /// The parts of those two figures. An older node has none.
+    /// The parts of those two figures. Older stored copies have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flows: Option<ComparedFlows>,
 }
@@ -241,8 +241,8 @@ pub struct Overcharge {
     /// What the office added to the utility's prices; null unless it billed at those.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub surcharge: Option<Price>,
-    /// The share of the billed energy that the grid connection confirms, in basis points. An older
-    /// node has none.
+    /// The share of the billed energy that the grid connection confirms, in basis points. Older
+    /// stored copies have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub confirmed_bp: Option<u32>,
     /// The balance behind that share; null if the import or the energy of a meter is unknown.

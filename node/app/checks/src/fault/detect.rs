@@ -1,5 +1,5 @@
 //! The faults that follow from a node's status and registry. A node runs this on its own state, and
-//! `wattle doctor` on the answers of a node that is too old to list its faults.
+//! `wattle doctor` on the status of a node that fails to list its faults.
 
 use wattle_client::api::{Fault, FaultCode, Registry, Status};
 use wattle_formats::registration::{MeterId, NodeId};
@@ -59,18 +59,11 @@ pub fn of_ledger(status: &Status) -> Vec<Fault> {
         return Vec::new();
     }
     let when = |is_so: bool, code| is_so.then(|| Fault::new(code, None));
-    let recovery = status.recovery.as_ref();
     let all = [
         ledger_time(status),
         silent_meters(status),
-        when(
-            recovery.is_some_and(|it| it.pending),
-            FaultCode::RecoveryPending,
-        ),
-        when(
-            recovery.is_some_and(|it| it.key.is_none()),
-            FaultCode::RecoveryKeyMissing,
-        ),
+        when(status.recovery.pending, FaultCode::RecoveryPending),
+        when(status.recovery.key.is_none(), FaultCode::RecoveryKeyMissing),
         when(status.evidence.frozen_keys > 0, FaultCode::KeysFrozen),
     ];
     all.into_iter().flatten().collect()

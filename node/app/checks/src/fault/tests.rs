@@ -21,6 +21,11 @@ pub(crate) fn status(changes: &Value) -> Status {
         "window_bytes": 500, "window_bytes_max": 1_000, "compacted": 0, "version": "1",
         "disk_free_bytes": 1u64 << 30, "certificate_ends_ms": NOW_MS + 60 * DAY_MS,
         "sealing": sealing(3, 10_000),
+        "clock_speed_now": 1, "learners": [], "unreached": [],
+        "silent": { "count": 0, "first": [] }, "notices": { "count": 0, "first": [] },
+        "edition": { "park": 1, "node": 1 },
+        "recovery": { "key": hash, "previous": hash, "pending": false, "restores": [] },
+        "evidence": wattle_client::api::EvidenceCounts::default(),
     });
     for (key, value) in changes.as_object().unwrap() {
         status[key] = value.clone();

@@ -49,6 +49,8 @@ impl Park {
             "participants": [], "points": [], "meters": [], "tariffs": [], "park": key,
             "terms": { "feed_in": 0, "export": 0, "wheeling": 0 },
             "factor": { "name": "f", "year": 2022, "milligrams_per_kwh": 1, "source": "s" },
+            "boundary": [], "month_terms": [], "calendars": [], "fixed_terms": [], "halted": false,
+            "log": { "committed": 0, "sealed": 0 },
             "nodes": Vec::from_iter(nodes),
         });
 

@@ -22,7 +22,7 @@ use crate::Park;
 /// What an approval considers besides the draft.
 #[derive(Debug, Clone, Copy)]
 pub struct Review<'a> {
-    /// The draft's reconciliation. An older node has none.
+    /// The draft's reconciliation, if the key may read it.
     pub reconciliation: Option<&'a Reconciliation>,
     /// The edition that the ledger has recorded.
     pub edition: u32,

@@ -17,7 +17,7 @@ pub struct RegisterHistory {
     pub(super) latest: Reading,
     /// The recorded reads that have time-of-use registers, in order.
     pub(super) band_reads: Vec<BillingRead>,
-    /// Empty if the node is too old to report them.
+    /// The register segments of the period, in order.
     segments: Vec<RegisterSegment>,
     adds_up: bool,
     open_from: DeliveryInterval,

@@ -13,7 +13,7 @@ use wattle_formats::lease::NO_END;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::record::{DemandLine, Record, UtilityLines};
-use wattle_formats::registration::{MeterId, Point, RuleSet, TariffId};
+use wattle_formats::registration::{MeterId, Point, TariffId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::tariff::Tariff;
 use wattle_state::State;
@@ -112,13 +112,7 @@ pub fn registry_of<'a>(
             })
             .collect(),
         factor: registry.factor_at(gate).clone(),
-        // Released clients reject a list that has an unknown rule set.
-        rules: Some(
-            ledger
-                .activated()
-                .filter(|it| *it != RuleSet::Leases)
-                .collect(),
-        ),
+        rules: Some(ledger.activated().collect()),
         bounds: bounds(gate),
         bounds_later: bounds(DeliveryInterval(u64::MAX)),
         halted: state.trading.halts.is_halted(gate),

@@ -36,6 +36,8 @@ fn bill(invoices: Value) -> Option<Bill> {
         "points": [], "meters": [], "nodes": [], "tariffs": [],
         "terms": { "feed_in": 0, "export": 0, "wheeling": 0 },
         "factor": { "name": "f", "year": 2022, "milligrams_per_kwh": 0, "source": "s" },
+        "boundary": [], "month_terms": [], "calendars": [], "fixed_terms": [], "halted": false,
+        "log": { "committed": 0, "sealed": 0 },
     });
     let registry: Registry = from_value(registry).unwrap();
     let key = PublicKey([0; 32]);

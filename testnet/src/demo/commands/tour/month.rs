@@ -40,7 +40,7 @@ pub(super) fn next_tariff(demo: &DemoPark) -> Action {
 pub(super) fn close(demo: &DemoPark) -> anyhow::Result<String> {
     let first = demo.profile.first_interval;
     let unclosed = || -> anyhow::Result<Option<UnclosedMonth>> {
-        let months = demo.treasurer()?.billing(None)?.unwrap_or_default().months;
+        let months = demo.treasurer()?.billing(None)?.months;
         Ok(months.into_iter().find(|it| it.first <= first))
     };
     let month = unclosed()?.with_context(|| tr!("the first month is closed; run: wattle bill"))?;

@@ -89,10 +89,7 @@ impl DemoPark {
         self.park.start()?;
         let script = Script::new(&self.profile, &self.prices, &self.keyring);
         drive::register(&self.park, &script, &self.keyring, &Tally::default())?;
-        let edition = self
-            .leader()?
-            .edition
-            .context("the node names no edition")?;
+        let edition = self.leader()?.edition;
         self.sign(Action::SetEdition(edition.node))?;
 
         let urls = self.park.urls_from(BuildingId(1)).join(" ");

@@ -105,9 +105,7 @@ impl Member {
 
     /// Compares with [`LedgerCopy::age`].
     pub(super) fn age(&self) -> (usize, u64) {
-        let recovery = self.status.recovery.as_ref();
-        let restores = recovery.map_or(0, |recovery| recovery.restores.len());
-        (restores, self.status.tree_size)
+        (self.status.recovery.restores.len(), self.status.tree_size)
     }
 
     pub(super) fn line(&self) -> String {
@@ -160,7 +158,7 @@ impl Survey {
         let ledger = &newest.source.ledger;
         let own_nodes = own_nodes(known, ledger);
         let (mut answering, silent_urls) =
-            messages::suppressed(|| ask_all(known, ledger, settings));
+            messages::suppressed(|| ask_all(known, ledger, settings))?;
         let is_own = |member: &&Member| {
             own_nodes.contains(&member.status.node) || known.own_urls.contains(&member.url)
         };
@@ -245,7 +243,11 @@ fn urls_of(roster: &Roster) -> Vec<(NodeId, String)> {
 
 /// Asks each known address, and those that the answers list. Returns the nodes that answer, and
 /// the user's addresses at which none does.
-fn ask_all(known: &Known, ledger: &Ledger, settings: &Settings) -> (Vec<Member>, Vec<SilentUrl>) {
+fn ask_all(
+    known: &Known,
+    ledger: &Ledger,
+    settings: &Settings,
+) -> Result<(Vec<Member>, Vec<SilentUrl>), Failure> {
     let saved = known.rosters.iter().flat_map(urls_of);
     let mut waiting = Vec::from_iter(saved.chain(known.stranded.clone()).map(|(_, url)| url));
     waiting.extend(known.own_urls.iter().chain(&known.stated_urls).cloned());
@@ -262,7 +264,11 @@ fn ask_all(known: &Known, ledger: &Ledger, settings: &Settings) -> (Vec<Member>,
             continue;
         };
         let client = client.with_timeout(PROBE_TIMEOUT);
-        let status = client.status().ok();
+        let status = match client.status() {
+            // Taking a running node for a lost one would split the park.
+            Err(error) if error.needs_upgrade() => return Err(error.into()),
+            status => status.ok(),
+        };
         let Some(status) = status.filter(|status| status.park == ledger.genesis().park()) else {
             continue;
         };
@@ -278,7 +284,7 @@ fn ask_all(known: &Known, ledger: &Ledger, settings: &Settings) -> (Vec<Member>,
     let silent = silent
         .iter()
         .map(|url| SilentUrl::probe(url, ledger, settings));
-    (answering, silent.collect())
+    Ok((answering, silent.collect()))
 }
 
 /// The URL for a typed host, with or without its port and scheme. An empty line gives none.

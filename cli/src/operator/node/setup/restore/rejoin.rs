@@ -48,7 +48,9 @@ impl Restore<'_> {
         let keys = [REGISTRAR_KEY, TREASURER_KEY].map(|name| self.find_key(name, &is_active));
         let keys: Vec<_> = keys.into_iter().collect::<Result<_, _>>()?;
         let registrar = &keys[0].key;
-        let network_key = self.network_key(&park.private_client(registrar.clone()))?;
+        // No backup has the network key.
+        let network_key = park.private_client(registrar.clone()).network_key()?;
+        let network_key = format!("{}\n", hex::encode(&network_key));
 
         let nodes = park.client.registry()?.nodes;
         let progress = self.progress(&park.genesis, nodes.iter().map(|node| node.id))?;
@@ -91,21 +93,6 @@ impl Restore<'_> {
                 shown::path(file)
             ),
         ))
-    }
-
-    /// No backup has the network key, and a node of 0.9.0 does not hand it out.
-    fn network_key(&self, registrar: &Client) -> Result<String, Failure> {
-        let path = self.office.join(NETWORK_KEY);
-        match registrar.network_key() {
-            Ok(key) => Ok(format!("{}\n", hex::encode(&key))),
-            Err(_) if path.exists() && !self.has_other_park => folder::read_text(&path),
-            Err(error) if error.is_outage() => Err(error.into()),
-            Err(error) => Err(Failure::from(error).with_next(tr!(
-                "copy network.key from the data directory of a node into {}, and repeat this \
-                 command",
-                shown::path(self.office)
-            ))),
-        }
     }
 
     /// An interrupted attempt may have registered a node that never ran.

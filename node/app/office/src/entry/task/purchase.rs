@@ -50,9 +50,9 @@ pub(super) fn form(task: Task<'_>) -> Option<FormOrChooser> {
     ];
 
     Some(task.finish(form, inputs, |form, _| {
-        let declared = declared.as_ref().ok_or_else(|| {
-            tr!("The node did not give this year's total. Ask the operator to upgrade wattled.")
-        })?;
+        let declared = declared
+            .as_ref()
+            .ok_or_else(|| tr!("The node did not give this year's total. Try again."))?;
         let kind = form.required("kind", kind)?;
         let energy = form.required("energy", purchased_wh)?;
         let reference = form.required("reference", text)?;

@@ -210,8 +210,7 @@ fn at_own_prices(month: LocalMonth, park: Park<'_>, records: &dyn Records) -> Pl
     let mut plan = Plan::default();
     let Some(versions) = records.own_tariffs() else {
         plan.notes.push(tr!(
-            "The utility's prices still apply until you enter the park's own, because the node \
-             is older than this program."
+            "The utility's prices still apply until you enter the park's own."
         ));
         return plan;
     };

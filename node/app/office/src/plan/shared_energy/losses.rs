@@ -23,12 +23,9 @@ pub(super) fn share(
     reconciliation: &Reconciliation,
     park: Park<'_>,
 ) {
+    // Only a month that has closed since its draft was read can lack a balance.
     let Some(mut balance) = reconciliation.loss_balance else {
         sharing.is_measured = false;
-        sharing.remarks.push(tr!(
-            "The losses are not shared, because this node is older than this program. Upgrade \
-             the node before you approve."
-        ));
         return;
     };
 

@@ -655,6 +655,8 @@ mod tests {
             "points": [], "meters": [], "nodes": [], "tariffs": [],
             "terms": { "feed_in": 415_500, "export": 300_000, "wheeling": 50_000 },
             "factor": { "name": "f", "year": 2022, "milligrams_per_kwh": 1, "source": "s" },
+            "boundary": [], "month_terms": [], "calendars": [], "fixed_terms": [], "halted": false,
+            "log": { "committed": 0, "sealed": 0 },
         });
         let registry = serde_json::from_value(registry).unwrap();
         let start = Start::new(DeliveryInterval(9), DeliveryInterval(9));
