@@ -358,17 +358,6 @@ impl Book {
         sink(Event::Cancelled { id, quantity });
     }
 
-    /// Cancels all of an account's open orders, in ascending ID order. This scans the whole book.
-    pub fn cancel_all(&mut self, account: u32, sink: &mut impl FnMut(Event)) {
-        let own = self.orders.iter().map(|(_, order)| order);
-        let own = own.filter(|order| order.account == account);
-        let mut ids: Vec<u32> = own.map(|order| order.id).collect();
-        ids.sort_unstable();
-        for id in ids {
-            self.cancel(id, sink);
-        }
-    }
-
     /// Amends an order's price and open quantity; see the priority rule in [`self`]. `sink`
     /// receives either `Refused`, or `Changed` followed by any fills.
     pub fn change(
@@ -461,11 +450,6 @@ impl Book {
     /// How many orders rest.
     pub fn len(&self) -> usize {
         self.orders.count() as usize
-    }
-
-    /// Whether no order rests.
-    pub fn is_empty(&self) -> bool {
-        self.orders.count() == 0
     }
 
     /// An open order by its id.

@@ -3,9 +3,6 @@
 use crate::calendar::{Calendar, CalendarError, DayKind, weekday};
 use crate::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 
-#[doc(hidden)]
-pub use crate::compat::days::Habit;
-
 /// A site's UTC offset and holiday calendars.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Days {

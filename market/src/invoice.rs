@@ -58,11 +58,6 @@ pub fn contained_vat(gross: Money, basis_points: u32) -> Money {
     Money(i64::try_from(vat).expect("the contained tax is no more than the sum"))
 }
 
-/// The part of an amount that a bank can pay out: whole fen, rounded toward zero.
-pub fn whole_fen(amount: Money) -> Money {
-    Money(amount.0 - amount.0 % Money::FEN.0)
-}
-
 /// Rounds nano-yuan to whole fen, half away from zero. `None` on overflow.
 pub fn round_to_fen(amount: i128) -> Option<Money> {
     let fen = i128::from(Money::FEN.0);
@@ -137,14 +132,6 @@ mod tests {
             },
         ];
         assert!(beyond.iter().all(|prices| !prices.is_valid()));
-    }
-
-    #[test]
-    fn payouts_round_toward_zero_to_whole_fen() {
-        for (amount, paid) in [(0, 0), (9_999_999, 0), (10_000_000, 10_000_000)] {
-            assert_eq!(whole_fen(Money(amount)), Money(paid));
-            assert_eq!(whole_fen(Money(-amount)), Money(-paid));
-        }
     }
 
     proptest! {

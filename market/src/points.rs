@@ -89,11 +89,6 @@ impl<V> Points<V> {
         &mut self.rows[place].1
     }
 
-    /// Whether there is a value for a point.
-    pub fn contains_key(&self, point: &PointId) -> bool {
-        self.find(*point).is_ok()
-    }
-
     /// Sets a point's value and returns the old one. Inserting in ascending order shifts no rows.
     pub fn insert(&mut self, point: PointId, value: V) -> Option<V> {
         if self.rows.last().is_none_or(|(last, _)| *last < point) {
@@ -107,17 +102,6 @@ impl<V> Points<V> {
                 None
             }
         }
-    }
-
-    /// Removes a point and returns its value.
-    pub fn remove(&mut self, point: &PointId) -> Option<V> {
-        let place = self.find(*point).ok()?;
-        Some(self.rows.remove(place).1)
-    }
-
-    /// Retains the points for which `keep` returns true.
-    pub fn retain(&mut self, mut keep: impl FnMut(&PointId, &mut V) -> bool) {
-        self.rows.retain_mut(|(point, value)| keep(point, value));
     }
 
     /// Maps each value, keeping the keys.
@@ -296,11 +280,8 @@ mod tests {
         let mut map = BTreeMap::new();
         for (point, value) in steps {
             let point = PointId(*point);
-            match value {
-                Some(value) => {
-                    prop_assert_eq!(points.insert(point, *value), map.insert(point, *value));
-                }
-                None => prop_assert_eq!(points.remove(&point), map.remove(&point)),
+            if let Some(value) = value {
+                prop_assert_eq!(points.insert(point, *value), map.insert(point, *value));
             }
         }
         Ok((points, map))
@@ -319,7 +300,6 @@ mod tests {
             prop_assert_eq!((points.len(), points.is_empty()), (map.len(), map.is_empty()));
             let wanted = PointId(wanted);
             prop_assert_eq!(points.get(&wanted), map.get(&wanted));
-            prop_assert_eq!(points.contains_key(&wanted), map.contains_key(&wanted));
             let mut behind = near;
             let place = map.keys().position(|point| *point == wanted);
             prop_assert_eq!(points.place(wanted, &mut behind), place);
@@ -335,8 +315,6 @@ mod tests {
             }
             let thirds: Vec<i64> = map.values().map(|value| value / 3).collect();
             prop_assert!(points.map(|value| value / 3).values().eq(&thirds));
-            points.retain(|point, value| (i64::from(point.0) ^ *value) & 1 == 0);
-            map.retain(|point, value| (i64::from(point.0) ^ *value) & 1 == 0);
             prop_assert!(points.into_iter().eq(map));
         }
 

@@ -26,7 +26,7 @@ pub use input::{
     ConnectionEnergy, ForwardPosition, MeteredEnergy, ParkTerms, PointInput, PointTerms,
 };
 pub use invariants::InvariantError;
-pub use metered::{valley_deductions, valley_prices};
+pub use metered::valley_prices;
 pub use pool::PoolRule;
 pub use posting::{Account, Posting, PostingKind, differences};
 pub use solar_rules::{OwnFeedIn, SolarRules};
@@ -263,22 +263,11 @@ pub enum SettlementError {
 }
 
 /// Settles one interval by steps 1 to 8 of rules.md, section 8, and checks the result against every
-/// invariant that applies to a single run. The pool follows [`PoolRule::Limits`].
+/// invariant that applies to a single run.
 ///
 /// # Errors
 /// If an input is out of range, forward trades do not balance, or an invariant is violated.
 pub fn settle(
-    park: &ParkTerms,
-    points: &Points<PointInput>,
-) -> Result<Settlement, SettlementError> {
-    settle_by(PoolRule::Limits, park, points)
-}
-
-/// Settles one interval as [`settle`] does, under the given pool rule.
-///
-/// # Errors
-/// The same as [`settle`].
-pub fn settle_by(
     rule: PoolRule,
     park: &ParkTerms,
     points: &Points<PointInput>,
@@ -299,6 +288,6 @@ fn settle_limited(
         metered::remove_unmetered(&mut settlement);
     }
     certificates::assign(rule, points, &limits.solar, &mut settlement);
-    invariants::check_under(rule, &limits.solar, park, points, &settlement)?;
+    invariants::check(rule, &limits.solar, park, points, &settlement)?;
     Ok(settlement)
 }

@@ -9,9 +9,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::units::WattHours;
 
-#[doc(hidden)]
-pub use crate::compat::storage::Drawn;
-
 /// A round-trip efficiency of 100%, in basis points.
 pub const YIELD_WHOLE: u16 = 10_000;
 
@@ -45,12 +42,7 @@ pub struct LotDischarge<K> {
     pub given: WattHours,
 }
 
-impl<K> LotDischarge<K> {
-    /// The green energy lost in the round trip.
-    pub fn lost(&self) -> WattHours {
-        WattHours(self.taken.green.0 - self.given.0)
-    }
-}
+impl<K> LotDischarge<K> {}
 
 /// Draws a discharge from lots, oldest first. Within a lot, green energy is drawn before grey.
 ///
@@ -115,7 +107,6 @@ mod tests {
         assert_eq!(parts, [("old", 54), ("new", 9)]);
         assert_eq!(drawn[0].taken, lot(60, 40));
         assert_eq!(drawn[1].taken, lot(10, 0));
-        assert_eq!((drawn[0].lost().0, drawn[1].lost().0), (6, 1));
     }
 
     #[test]

@@ -1,10 +1,8 @@
 //! Time-of-use retail tariffs, which give the price of each 15-minute interval.
 
 pub mod calendar;
-mod compat;
 
 pub use calendar::{CalendarTariff, CalendarTariffError, PriceRange};
-pub use compat::PriceParts;
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};

@@ -25,9 +25,6 @@ use wattle_ordered::Map;
 use wattle_replica::config::SnapshotRule;
 use wattle_words::display_name;
 
-#[doc(hidden)]
-pub use crate::compat::config::Place;
-
 /// Size limit for the configuration file and each file that it names.
 pub(crate) const FILE_BYTES_MAX: u64 = 1 << 24;
 
@@ -505,7 +502,8 @@ impl RawConfig {
             if witnesses.iter().any(|(_, other)| other.key() == vkey.key()) {
                 return Err(format!("lists the key of {} twice", vkey.name()));
             }
-            WitnessClient::new(&raw.url, WITNESS_TIMEOUT).map_err(|error| error.to_string())?;
+            WitnessClient::new(&raw.url, WITNESS_TIMEOUT, &Default::default(), None)
+                .map_err(|error| error.to_string())?;
             witnesses.push((
                 RemoteEndpoint::new(&raw.url, raw.ca.as_ref(), folder)?,
                 vkey,

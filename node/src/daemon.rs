@@ -280,7 +280,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         following::start(&config.follow, Arc::clone(&recorder))?;
         evidence::record::start(handle.clone(), recorder)?;
     }
-    let scrub = scrub::start_with(
+    let scrub = scrub::start(
         handle.clone(),
         Some(PeerHistory::new(outbound.clone(), pieces)),
         Some(storage),

@@ -10,7 +10,7 @@ mod gate;
 mod round;
 mod view;
 
-pub use gate::{Handle, LoopClosed, Progress, Receiver, Submission, SubmitError};
+pub use gate::{Handle, LoopClosed, Receiver, Submission, SubmitError};
 pub use round::Pause;
 pub use view::{Counters, View};
 

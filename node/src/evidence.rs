@@ -15,9 +15,6 @@ use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
 use wattle_ordered::Map;
 
-#[doc(hidden)]
-pub use crate::compat::evidence::{Kept, Recorded};
-
 /// The most files about conflicting events.
 const EVENT_FILES_MAX: usize = 256;
 /// The most such files per key. The first already convicts the key.

@@ -49,9 +49,6 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
-#[doc(hidden)]
-pub use crate::compat::index::{Found, FoundIntervals};
-
 /// Maps query keys to leaf positions.
 #[derive(Debug)]
 pub struct Index {

@@ -65,7 +65,6 @@ pub mod webhooks;
 pub mod witnesses;
 
 mod clones;
-mod compat;
 mod folder;
 mod following;
 mod lock_states;

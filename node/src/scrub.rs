@@ -82,17 +82,12 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Starts the thread, which has no peers to fetch files from. It ends with the process, or with the
-/// loop that it asks.
+/// Starts the thread, which ends with the process, or with the loop that it asks.
+/// `peers` fetches damaged files, and `storage` is the form for intact bundles.
 ///
 /// # Errors
 /// If the thread cannot be started.
-pub fn start(handle: Handle) -> anyhow::Result<Arc<Scrub>> {
-    start_with(handle, None, None)
-}
-
-/// Starts the thread with a way to fetch damaged files, and the form for intact bundles.
-pub(crate) fn start_with(
+pub(crate) fn start(
     handle: Handle,
     mut peers: Option<PeerHistory>,
     storage: Option<BundleStorage>,

@@ -24,7 +24,7 @@ pub use file::{SnapshotFile, SnapshotFileError, SnapshotPosition};
 
 use crate::folder;
 use std::fs;
-use std::io::{self, BufRead as _, Read as _, Write as _};
+use std::io::{self, BufRead as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, Receiver, SyncSender, TryRecvError};
 use wattle_formats::genesis::Genesis;
@@ -33,9 +33,6 @@ use wattle_replica::config::StartError;
 use wattle_replica::snapshot::{FrozenLedger, Snapshot};
 use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_state::snapshot::Restoring;
-
-#[doc(hidden)]
-pub use crate::compat::snapshots::{Found, Place, Written};
 
 /// The number of snapshots to keep, so that there is a fallback if the newest is damaged.
 const SNAPSHOTS_RETAINED: usize = 2;
@@ -86,40 +83,8 @@ pub struct StoredSnapshot {
     pub bytes: u64,
 }
 
-/// What a folder of snapshots holds.
-#[derive(Debug)]
-pub struct SnapshotScan {
-    /// The newest intact snapshot, with its size on disk.
-    pub newest: Option<(SnapshotFile, StoredSnapshot)>,
-    /// Damaged files, each of which warrants an alarm.
-    pub broken: Vec<PathBuf>,
-}
-
-/// Reads the newest intact snapshot in a directory. Damaged ones are renamed, so that they can be
-/// inspected and later starts skip them.
-///
-/// # Errors
-/// [`SnapshotError::File`].
-pub fn read_newest(folder: &Path) -> Result<SnapshotScan, SnapshotError> {
-    let mut broken = Vec::new();
-    let Some(mut opened) = open_newest(folder, &mut broken)? else {
-        return Ok(SnapshotScan {
-            newest: None,
-            broken,
-        });
-    };
-    let mut ledger = Vec::new();
-    opened
-        .ledger
-        .read_to_end(&mut ledger)
-        .map_err(|source| failed(folder, source))?;
-    Ok(SnapshotScan {
-        newest: Some(contents(opened, ledger)),
-        broken,
-    })
-}
-
-/// Like [`read_newest`], but decodes the ledger as it is read. The returned file omits its bytes.
+/// Loads the newest intact snapshot, and sets damaged ones aside. It decodes the ledger as it is
+/// read, so the returned file omits the ledger's bytes.
 pub(crate) fn load_newest(
     folder: &Path,
     genesis: &Genesis,

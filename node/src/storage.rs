@@ -24,9 +24,6 @@ use wattle_formats::hash::Hash;
 use wattle_formats::registration::NodeId;
 use wattle_replica::output::{Durable, WriteBatch};
 
-#[doc(hidden)]
-pub use crate::compat::storage::outlive_panics;
-
 /// During migration, a record is synced once this many bytes are buffered.
 const MIGRATION_RECORD_BYTES: usize = 1024 * 1024;
 

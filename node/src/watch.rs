@@ -6,12 +6,10 @@
 
 mod alarm;
 mod clock;
-mod compat;
 mod leadership;
 mod market;
 mod pace;
 
-pub use compat::disk;
 pub use market::{ClearingResult, Figures};
 
 use alarm::Alarms;
@@ -26,9 +24,6 @@ use wattle_market::interval::Timestamp;
 use wattle_replica::output::Alarm;
 use wattle_replica::replica::Replica;
 use wattle_state::registry::members::Members;
-
-#[doc(hidden)]
-pub use crate::compat::watch::Cleared;
 
 /// Older events are not logged, so that a node catching up after a long absence does not write
 /// months of messages. In milliseconds of park time.

@@ -174,7 +174,7 @@ impl ConfiguredWitness {
 
     fn ask_forever(&self, history: &HistoryReader, origin: &str, older: &CosignatureArchive) {
         let RemoteEndpoint { url, trust } = &self.endpoint;
-        let client = match WitnessClient::with_trust(url, WITNESS_TIMEOUT, trust) {
+        let client = match WitnessClient::new(url, WITNESS_TIMEOUT, trust, None) {
             Ok(client) => client,
             Err(error) => {
                 self.known().error = Some(error.to_string());

@@ -1,7 +1,6 @@
 //! What users run to try Wattle. Builds on the harness and never imports the lab.
 
 pub(crate) mod commands;
-mod compat;
 pub mod green;
 pub mod import;
 pub(crate) mod repeating_meters;

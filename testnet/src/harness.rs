@@ -2,7 +2,6 @@
 
 pub mod audit;
 pub(crate) mod command;
-mod compat;
 pub mod crowd;
 pub mod datasets;
 pub mod dispatch;

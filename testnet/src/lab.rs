@@ -3,7 +3,6 @@
 pub mod bench;
 pub mod chaos;
 pub(crate) mod commands;
-mod compat;
 pub(crate) mod district;
 pub mod doctor;
 pub mod load;

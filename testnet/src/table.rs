@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use wattle_market::units::{Money, Price, WattHours};
+use wattle_market::units::WattHours;
 pub use wattle_words::shown::decimal;
 
 /// A column's alignment.
@@ -57,18 +57,6 @@ pub fn kilowatt_hours(energy: WattHours) -> String {
     decimal(i128::from(energy.0), 1_000, 1)
 }
 
-/// Yuan with two decimals and thousands separators: `-1,234.56`.
-#[must_use]
-pub fn yuan(money: Money) -> String {
-    decimal(i128::from(money.0), 1_000_000_000, 2)
-}
-
-/// Yuan per kilowatt-hour with four decimals: `0.4155`.
-#[must_use]
-pub fn yuan_per_kwh(price: Price) -> String {
-    decimal(i128::from(price.0), 1_000_000, 4)
-}
-
 /// A share of a whole in per cent with one decimal, `31.4%`; `-` if there is no whole.
 #[must_use]
 pub fn per_cent(part: i64, whole: i64) -> String {
@@ -93,10 +81,6 @@ mod tests {
         assert_eq!(kilowatt_hours(WattHours(12_345_650)), "12,345.7");
         assert_eq!(kilowatt_hours(WattHours(-50)), "-0.1");
         assert_eq!(kilowatt_hours(WattHours(-49)), "0.0");
-        assert_eq!(yuan(Money(-1_234_565_000_000)), "-1,234.57");
-        assert_eq!(yuan(Money(999_995_000_000)), "1,000.00");
-        assert_eq!(yuan_per_kwh(Price(415_500)), "0.4155");
-        assert_eq!(yuan(Money(i64::MIN)), "-9,223,372,036.85");
     }
 
     #[test]

@@ -60,8 +60,7 @@ fn benchmark_workloads_have_the_documented_mix_of_operations() {
             Kind::Move,
         ];
         for (kind, expected) in kinds.into_iter().zip(expected) {
-            let of_kind = workload
-                .timed()
+            let of_kind = workload.operations[workload.prefill..]
                 .iter()
                 .filter(|operation| operation.kind == kind);
             let share = of_kind.count() / 60;
@@ -96,7 +95,10 @@ fn workload_files_follow_the_documented_format() {
         (first.user, first.id, first.price, first.quantity),
         (0x1234, 7, 1_000, 100)
     );
-    assert_eq!(workload.timed()[0].kind, Kind::Cancel);
+    assert_eq!(
+        workload.operations[workload.prefill..][0].kind,
+        Kind::Cancel
+    );
 
     let long = [&bytes[..], &[0]].concat();
     assert!(matches!(

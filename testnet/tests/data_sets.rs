@@ -159,6 +159,9 @@ fn error_for_unavailable_days_lists_the_bundled_date_ranges() {
 #[test]
 fn simbench_notice_names_the_license_and_the_modifications() {
     for words in ["SimBench", "ODbL", "1.0", "Share-alike", "What was changed"] {
-        assert!(simbench::NOTICE.contains(words), "{words}");
+        assert!(
+            include_str!("../datasets/simbench/SOURCE.md").contains(words),
+            "{words}"
+        );
     }
 }

@@ -9,7 +9,6 @@ use std::process::{Command, Output};
 use serde_json::Value;
 use wattle_client::{Client, keyfile};
 use wattle_market::interval::DeliveryInterval;
-use wattle_market::tariff::Tariff;
 use wattle_market::units::Price;
 use wattle_testnet::keyring::Signer;
 use wattle_testnet::park::Park;
@@ -143,8 +142,7 @@ fn orders_with_minimums_change_and_go(fixture: &Fixture) {
 
 /// The bundled park's nights cost 0.26 CNY/kWh, and it exports at 0.30.
 fn prices_that_pay_for_moved_energy_are_set_only_on_purpose(fixture: &Fixture) {
-    #[allow(deprecated)]
-    let tariff = Tariff::shanghai_two_part(Price(650_000)).unwrap();
+    let tariff = wattle_testkit::shanghai::two_part(Price(650_000));
     let file = fixture.path("tariff.json");
     std::fs::write(&file, serde_json::to_vec(&tariff).unwrap()).unwrap();
     for line in [

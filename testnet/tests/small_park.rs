@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use wattle_formats::limits::SEAL_INTERVAL_MS;
-use wattle_market::tariff::Tariff;
 use wattle_market::units::Price;
 use wattle_testnet::datasets;
 use wattle_testnet::drive::{self, Tally};
@@ -46,7 +45,6 @@ impl SmallPark {
         Self::start(nodes, seed, true)
     }
 
-    #[allow(deprecated)]
     fn start(nodes: u64, seed: u8, is_legacy: bool) -> Self {
         let wattle = wattle();
         let folder = tempfile::tempdir().unwrap();
@@ -54,7 +52,7 @@ impl SmallPark {
         let mut prices = ParkPrices::bundled();
         let keyring = Keyring::from_seed([seed; 32]);
         let script = if is_legacy {
-            prices.tariff = Tariff::shanghai_two_part(Price(650_000)).unwrap();
+            prices.tariff = wattle_testkit::shanghai::two_part(Price(650_000));
             Script::new(&profile, &prices, &keyring).without_rules()
         } else {
             Script::new(&profile, &prices, &keyring)

@@ -14,7 +14,8 @@ fn orders(profile: &ParkProfile) -> Vec<Option<PlannedOrder>> {
         .settled_intervals()
         .flat_map(|interval| profile.points.iter().map(move |point| (interval, point)))
         .map(|(interval, point)| {
-            let outlook = TenantOutlook::of(profile, point, interval, prices.public(interval));
+            let outlook =
+                TenantOutlook::days_before(1, profile, point, interval, prices.public(interval));
             order(point, &outlook)
         })
         .collect()

@@ -26,9 +26,6 @@ use crate::site::{Critical, Site, SiteError};
 pub use month::Month;
 pub use outage::Outages;
 
-#[doc(hidden)]
-pub use crate::compat::backtest::Told;
-
 /// A simulated outage starts every 7.25 hours, so that the starts cover all times of day.
 const OUTAGE_EVERY: u64 = 29;
 

@@ -53,7 +53,6 @@
 
 pub mod backtest;
 pub mod clock;
-mod compat;
 pub mod controller;
 pub mod delivery;
 pub mod forecast;
@@ -77,8 +76,6 @@ pub use wattle_market::days;
 /// What most programs need.
 pub mod prelude {
     pub use crate::backtest::{Backtest, Month, Strategy};
-    #[doc(hidden)]
-    pub use crate::compat::plan::Movable;
     pub use crate::days::Days;
     pub use crate::forecast::{Forecast, Score, Subject, Weather};
     pub use crate::plan::{FlexibleLoad, Plan, Reason, Situation, Step};

@@ -28,9 +28,6 @@ use crate::site::{Site, SiteError};
 use program::{Move, OptimalSchedule, Program};
 use span::Span;
 
-#[doc(hidden)]
-pub use crate::compat::plan::{Movable, Trouble};
-
 /// A flexible load, such as truck charging.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FlexibleLoad {

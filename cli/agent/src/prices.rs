@@ -8,9 +8,6 @@ use wattle_market::units::{Money, Price};
 use crate::days::Days;
 use crate::limits::QUARTERS_MAX;
 
-#[doc(hidden)]
-pub use crate::compat::prices::TooLong;
-
 /// The number of past days from which a price is estimated.
 const DAYS_BACK: u64 = 28;
 

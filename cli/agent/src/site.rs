@@ -173,30 +173,8 @@ impl Site {
         watt_hours(self.follow(setpoint, held, load, sun).held)
     }
 
-    /// The battery power in watts that follows a setpoint now, positive for charging. `net` is the
-    /// current grid import without the battery, negative for export. Returns `None` if the
-    /// battery's own self-consumption mode would do the same, because that reacts faster than any
-    /// command.
-    #[must_use]
-    pub fn power_now(&self, setpoint: &Setpoint, held: WattHours, net: i64) -> Option<i64> {
-        let watts = self.planned_power(setpoint, held, net);
-        (watts != self.planned_power(&Setpoint::GREEDY, held, net)).then_some(watts)
-    }
-
-    /// Like [`Site::power_now`], for a battery that is not in self-consumption mode.
-    #[must_use]
-    pub fn planned_power(&self, setpoint: &Setpoint, held: WattHours, net: i64) -> i64 {
-        self.power_over(0.25, setpoint, held, net)
-    }
-
     /// The power that reaches a setpoint in some hours, for which its import limit and `net` hold.
-    pub(crate) fn power_over(
-        &self,
-        hours: f64,
-        setpoint: &Setpoint,
-        held: WattHours,
-        net: i64,
-    ) -> i64 {
+    pub fn power_over(&self, hours: f64, setpoint: &Setpoint, held: WattHours, net: i64) -> i64 {
         let flow = self.follow_for(hours, setpoint, held.0 as f64, net as f64 * hours);
         ((flow.charged - flow.given) / hours).round() as i64
     }
@@ -292,7 +270,10 @@ mod tests {
             wear: Price::ZERO,
         });
         let held = WattHours(100_000);
-        let now = |setpoint: Setpoint, net| site.power_now(&setpoint, held, net);
+        let power = |setpoint: Setpoint, net| site.power_over(0.25, &setpoint, held, net);
+        let now = |setpoint, net| {
+            Some(power(setpoint, net)).filter(|watts| *watts != power(Setpoint::GREEDY, net))
+        };
         // Self-consumption needs no command.
         assert_eq!(now(Setpoint::GREEDY, 20_000), None);
         assert_eq!(now(Setpoint::GREEDY, -20_000), None);

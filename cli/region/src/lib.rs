@@ -22,7 +22,6 @@
 pub mod archive;
 pub mod claims;
 pub mod collect;
-mod compat;
 mod error;
 mod limits;
 pub mod manifest;
@@ -36,9 +35,6 @@ pub mod sync;
 pub mod tables;
 
 pub use error::Error;
-
-#[doc(hidden)]
-pub use crate::compat::root::speaks_here;
 
 /// Translates this package's messages into the process's language.
 pub fn enable_translation() {

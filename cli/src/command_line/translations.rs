@@ -5,8 +5,7 @@ use std::path::Path;
 
 use clap::CommandFactory as _;
 use wattle_formats::rejection::Rejection;
-use wattle_words::language::pattern::split_template;
-use wattle_words::language::{catalog, key_in_context, texts};
+use wattle_words::language::{Language, catalog, key_in_context, within};
 
 /// The catalog key of each `tr!(…)` call: its text or plural form, with any context.
 fn messages_in(source: &str) -> Vec<String> {
@@ -83,7 +82,14 @@ fn sources(folder: &Path, found: &mut Vec<String>) {
 
 /// The placeholders in a text.
 fn placeholders(text: &str) -> BTreeSet<String> {
-    split_template(text).0.into_iter().collect()
+    let name = |(index, part): (usize, &str)| {
+        let (placeholder, _) = part.split_once('}').unwrap_or_default();
+        match placeholder.split(':').next().unwrap_or_default() {
+            "" => index.to_string(),
+            name => name.to_owned(),
+        }
+    };
+    text.split('{').skip(1).enumerate().map(name).collect()
 }
 
 /// Translatable texts outside macro calls: those of rejections, reports, help and failed checks.
@@ -170,7 +176,7 @@ fn every_text_has_a_chinese_translation_with_the_same_placeholders() {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
         sources(&folder, &mut files);
     }
-    let chinese = texts();
+    let chinese = within(Language::Chinese, catalog);
     let mut wrong = Vec::new();
     let spoken = files.iter().flat_map(|source| messages_in(source));
     let ids = files
@@ -213,7 +219,10 @@ fn message_extraction_handles_escapes_plurals_and_contexts() {
 
 #[test]
 fn only_national_certificates_are_called_green_certificates_in_chinese() {
-    for (english, chinese) in texts().iter().filter(|(_, text)| text.contains("绿证")) {
+    for (english, chinese) in within(Language::Chinese, catalog)
+        .iter()
+        .filter(|(_, text)| text.contains("绿证"))
+    {
         assert!(
             english.contains("GEC") || chinese.contains("国家绿证"),
             "{chinese}"
@@ -228,6 +237,9 @@ fn chinese_texts_use_the_glossary_terms_for_bills() {
         let rest = text.replace("对账单", "").replace("电网电费账单", "");
         rest.contains("账单")
     };
-    let wrong: Vec<&String> = texts().values().filter(has_other_name).collect();
+    let wrong: Vec<&String> = within(Language::Chinese, catalog)
+        .values()
+        .filter(has_other_name)
+        .collect();
     assert!(wrong.is_empty(), "use 结算单 or 电网电费账单: {wrong:#?}");
 }

@@ -310,7 +310,7 @@ fn fetch(
 
 fn client(url: &str, settings: &Settings) -> Result<WitnessClient, Failure> {
     let trust = trust::of_external_server(settings.ca.as_deref())?;
-    Ok(WitnessClient::with_proxy(
+    Ok(WitnessClient::new(
         url,
         settings.timeout,
         &trust,

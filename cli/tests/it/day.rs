@@ -23,7 +23,6 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::order::Side;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::settlement::ParkTerms;
-use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_testkit::{Driver, Node};
 
@@ -122,7 +121,6 @@ fn is_read(point: PointId, kind: MeterKind, step: u64) -> bool {
     }
 }
 
-#[allow(deprecated)]
 fn genesis() -> Genesis {
     let public = |role: u8| key(200 + role).public();
     let body = GenesisBody {
@@ -149,7 +147,7 @@ fn genesis() -> Genesis {
         },
         tariffs: vec![(
             TariffId(1),
-            Tariff::shanghai_two_part(Price(650_000)).unwrap(),
+            wattle_testkit::shanghai::two_part(Price(650_000)),
         )],
         factor: CarbonFactor {
             name: "factor".to_owned(),
@@ -158,7 +156,7 @@ fn genesis() -> Genesis {
             source: "a test".to_owned(),
         },
     };
-    Genesis::sign(&body, &key(REGISTRAR)).unwrap()
+    Genesis::sign(&body, &[], None, &key(REGISTRAR)).unwrap()
 }
 
 /// A driver with the registers of the day's meters.

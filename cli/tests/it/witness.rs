@@ -48,7 +48,7 @@ impl WitnessProcess {
     }
 
     fn client(&self) -> WitnessClient {
-        WitnessClient::new(&self.url, PATIENCE).unwrap()
+        WitnessClient::new(&self.url, PATIENCE, &Default::default(), None).unwrap()
     }
 }
 

@@ -12,7 +12,6 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod brief;
-mod compat;
 pub mod corrections;
 pub mod coverage;
 pub mod dropped;
@@ -28,9 +27,6 @@ pub mod told;
 pub mod verdict;
 
 pub use verdict::Verdict;
-
-#[doc(hidden)]
-pub use crate::compat::root::speaks_here;
 
 /// Lets this package's texts be translated.
 pub fn enable_translation() {

@@ -3,7 +3,6 @@
 
 use std::io::{self, Write};
 
-use wattle_reports::overcharge::PeriodExcess;
 use wattle_verify::claim::Report;
 use wattle_words::document::{Block, Document};
 use wattle_words::message;
@@ -13,9 +12,6 @@ use wattle_words::table::Table;
 use crate::told::meaning;
 use crate::verdict::{Verdict, status_text};
 use crate::{corrections, coverage, dropped, figures, months, recovery};
-
-#[doc(hidden)]
-pub use crate::compat::page::Made;
 
 /// When and how a verification was run.
 #[derive(Debug, Clone, Copy)]
@@ -105,11 +101,6 @@ pub fn results((report, verdict): (&Report, &Verdict<'_>)) -> Document {
     months::add_overviews(&mut document, &report.summary, verdict);
     add_results(&mut document, (report, verdict));
     document
-}
-
-/// Whether anyone was overcharged, in one sentence. `None` if no month is closed.
-pub fn conclusion((_, verdict): (&Report, &Verdict<'_>)) -> Option<String> {
-    verdict.overcharge().map(PeriodExcess::sentence)
 }
 
 /// Appends the totals with their coverage and limits, but only if verification passed.

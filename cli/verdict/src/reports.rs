@@ -25,9 +25,6 @@ use wattle_words::{csv, moment, shown};
 
 use crate::coverage;
 
-#[doc(hidden)]
-pub use crate::compat::reports::About;
-
 /// The end of a period for which no end was requested.
 pub const OPEN_END: DeliveryInterval = DeliveryInterval(u64::MAX);
 

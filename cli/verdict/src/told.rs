@@ -17,9 +17,6 @@ use wattle_words::moment;
 use wattle_words::shown;
 use wattle_words::text::printable;
 
-#[doc(hidden)]
-pub use crate::compat::told::{Told, told};
-
 /// The maximum number of differing fields shown per entry.
 const FIELDS_SHOWN_MAX: usize = 4;
 

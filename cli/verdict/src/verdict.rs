@@ -26,9 +26,6 @@ use wattle_reports::solar::PeriodGreen;
 use wattle_words::moment;
 use wattle_words::text::printable;
 
-#[doc(hidden)]
-pub use crate::compat::verdict::has_new_voters;
-
 /// The verdict's name in the `--json` list of checks.
 const NAME: &str = "verdict";
 

@@ -18,7 +18,6 @@
 
 #[cfg(target_arch = "wasm32")]
 mod bridge;
-mod compat;
 #[cfg(not(target_arch = "wasm32"))]
 mod file;
 mod index;
@@ -29,9 +28,6 @@ mod tree;
 #[cfg(not(target_arch = "wasm32"))]
 pub use file::file;
 pub use inspection::Inspection;
-
-#[doc(hidden)]
-pub use crate::compat::root::speak;
 
 /// Lets all texts be translated.
 pub fn enable_translation() {

@@ -28,9 +28,6 @@ use wattle_market::spot::SpotFormula;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::ledger::Ledger;
 
-#[doc(hidden)]
-pub use crate::compat::explain::{Before, Fate};
-
 /// The inputs and calculation of one settlement. Energy is in Wh, prices in micro-yuan per kWh and
 /// money in nano-yuan. Entries are identified by their index in the log.
 #[derive(Debug, Clone, Serialize)]

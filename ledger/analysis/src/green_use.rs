@@ -15,16 +15,13 @@ use wattle_formats::books::{
 use wattle_formats::certificate::{CancelPurpose, CertificateFact};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
-use wattle_formats::export::{EntriesError, Source};
+use wattle_formats::export::EntriesError;
 use wattle_formats::registration::{CarbonFactor, ParticipantId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::settlement::PointSettlement;
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
-
-#[doc(hidden)]
-pub use crate::compat::green_use::Elsewhere;
 
 /// Consumption and the sources that covered it, in Wh.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
@@ -163,31 +160,6 @@ pub struct OtherCertificates {
 }
 
 impl GreenUse {
-    /// Reads an export from the first interval of a period to its last.
-    ///
-    /// # Errors
-    /// Where the export cannot be read to its end.
-    pub fn read(
-        source: &dyn Source,
-        from: DeliveryInterval,
-        to: DeliveryInterval,
-    ) -> Result<GreenUse, EntriesError> {
-        GreenUse::read_of(source, None, from, to)
-    }
-
-    /// Like `read`, limited to one point if it is given.
-    ///
-    /// # Errors
-    /// Where the export cannot be read to its end.
-    pub fn read_of(
-        source: &dyn Source,
-        point: Option<PointId>,
-        from: DeliveryInterval,
-        to: DeliveryInterval,
-    ) -> Result<GreenUse, EntriesError> {
-        GreenUse::of(&Opening::read(source)?, point, from, to)
-    }
-
     /// Like `read_of`, for an open export, including any draft.
     ///
     /// # Errors

@@ -5,5 +5,3 @@ mod settled;
 
 pub use adjusted::{AdjustedInterval, AdjustedPoint};
 pub use settled::{IntervalLeaves, SettledInterval, SettledIntervals, SettledPoint};
-
-pub use crate::compat::intervals::settled_interval;

@@ -7,7 +7,6 @@
 //! It does not verify exports. Verify an untrusted export first.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
-mod compat;
 pub mod deliveries;
 pub mod explain;
 pub mod green_trace;

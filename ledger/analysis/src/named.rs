@@ -10,9 +10,6 @@ use wattle_formats::holders::Holders;
 use wattle_formats::registration::{MeterId, NodeId, ParticipantId, Role};
 use wattle_market::interval::Timestamp;
 
-#[doc(hidden)]
-pub use crate::compat::named::{Named, Whom, named};
-
 /// An entry with its time and party.
 #[derive(Debug, Clone)]
 #[non_exhaustive]

@@ -30,9 +30,6 @@ pub use shares::{Concentration, Share};
 pub use short::ShortSeller;
 pub use unbacked::UnbackedPair;
 
-#[doc(hidden)]
-pub use crate::compat::surveillance::{Repeated, TakenBack};
-
 /// An order is *late* if it was placed or last changed within this time of gate closure. A
 /// withdrawal is late within this time of orders becoming firm.
 pub const LATE_MS: u64 = 10 * 60_000;

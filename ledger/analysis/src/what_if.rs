@@ -27,9 +27,6 @@ use wattle_state::State;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_state::settlement::SettlementRun;
 
-#[doc(hidden)]
-pub use crate::compat::what_if::Compared;
-
 /// The retail prices of the scenario.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum Retail {

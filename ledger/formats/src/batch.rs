@@ -7,7 +7,7 @@
 use crate::codec::{self, CodecError};
 use crate::event::{SignedEvent, event_hash};
 use crate::hash::{Hash, sha256};
-use crate::keys::{PublicKey, Signature, SigningKey};
+use crate::keys::{Signature, SigningKey};
 use crate::limits::{BATCH_BYTES_MAX, BATCH_EVENTS_MAX};
 use crate::registration::NodeId;
 use bincode::{Decode, Encode};
@@ -99,11 +99,6 @@ impl SignedHeader {
     /// Body and signature, exactly as they came.
     pub fn bytes(&self) -> &[u8] {
         &self.bytes
-    }
-
-    /// Whether `key`, the leader's batch key, signed the header.
-    pub fn is_signed_by(&self, key: &PublicKey) -> bool {
-        key.verify(&self.message(), &self.signature).is_ok()
     }
 
     /// What the leader signed.

@@ -23,9 +23,6 @@ use wattle_market::point::PointId;
 use wattle_market::settlement::{Account, ParkTerms, PointSettlement, PointTerms, PostingKind};
 use wattle_market::units::{Money, Price, WattHours};
 
-#[doc(hidden)]
-pub use crate::compat::derived::Place;
-
 /// One derived fact. Variants are only ever appended.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, IntoStaticStr)]
 #[serde(tag = "fact", rename_all = "snake_case")]

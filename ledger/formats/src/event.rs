@@ -9,10 +9,8 @@ mod entered;
 mod orders;
 pub(crate) mod signed;
 
-#[doc(hidden)]
-pub use crate::compat::event::ReadEvent;
 pub use orders::{OrderChange, OrderId, OrderItem, OrderWithMinimum, ScheduleEntry};
-pub use signed::{SignedEvent, body_len, event_hash, message_to_sign};
+pub use signed::{SignedEvent, event_hash};
 
 use crate::bill::Note;
 use crate::billing::{MonthCloseTerms, Party, UtilityBill};

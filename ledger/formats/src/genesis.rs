@@ -226,31 +226,15 @@ fn check_rules(
 }
 
 impl Genesis {
-    /// Signs a body with the registrar's key, for a park that begins without later rule sets.
-    pub fn sign(body: &GenesisBody, registrar: &SigningKey) -> Result<Genesis, GenesisError> {
-        Genesis::sign_with_rules(body, &[], registrar)
-    }
-
-    /// Signs a body and the rule sets that hold from the park's first interval on.
+    /// Signs a body, and the rule sets and billing settings that hold from the first interval on.
     ///
-    /// Without rule sets it is a genesis of version 0, which the first release reads too.
+    /// With `billing` it is a genesis of version 2, with only rule sets of version 1, and otherwise
+    /// of version 0.
     ///
     /// # Errors
     /// As [`Genesis::parse`]. Rule sets must be strictly ascending and have no unmet prerequisites
     /// (docs/reference/formats/genesis.md).
-    pub fn sign_with_rules(
-        body: &GenesisBody,
-        rules: &[RuleSet],
-        registrar: &SigningKey,
-    ) -> Result<Genesis, GenesisError> {
-        Genesis::sign_with_billing(body, rules, None, registrar)
-    }
-
-    /// Signs a genesis as [`Genesis::sign_with_rules`] does. With `billing`, it is of version 2.
-    ///
-    /// # Errors
-    /// As [`Genesis::parse`].
-    pub fn sign_with_billing(
+    pub fn sign(
         body: &GenesisBody,
         rules: &[RuleSet],
         billing: Option<&FoundingBilling>,

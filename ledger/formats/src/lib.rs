@@ -40,7 +40,6 @@ pub mod browser;
 pub mod certificate;
 pub mod change;
 pub mod codec;
-mod compat;
 pub mod derived;
 pub mod edition;
 pub mod entry;

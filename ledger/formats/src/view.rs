@@ -18,9 +18,6 @@ pub use part::{PART_BYTES_MAX, PartError, PartWriter, Record, parse_part};
 use crate::log::text::parse_decimal;
 use crate::registration::ParticipantId;
 
-#[doc(hidden)]
-pub use crate::compat::view::{Made, Whose};
-
 /// The file that makes a folder a view.
 pub const HEADER_PATH: &str = "view";
 /// The longest header that is read.

@@ -77,9 +77,6 @@ use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth, Times
 use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 
-#[doc(hidden)]
-pub use crate::compat::billing::{Carried, is_night};
-
 /// The maximum distance from a gap at which time-of-use reads are used, in intervals.
 const BAND_REACH: u64 = 32 * DAY;
 

@@ -57,11 +57,6 @@ impl Certificates {
         self.bundles.get(&(interval, point))
     }
 
-    /// All bundles in order.
-    pub fn iter(&self) -> impl Iterator<Item = ((DeliveryInterval, PointId), &PointCertificates)> {
-        self.bundles.iter()
-    }
-
     /// The bundles in `from..=to`, which may be an empty range.
     pub fn between(
         &self,

@@ -97,19 +97,6 @@ impl Clock {
         self.unsealed.then_some(due)
     }
 
-    /// The earliest gate closure or settlement due at or before `time`, with its due time. A gate
-    /// closure wins a tie.
-    pub fn due(&self, time: Timestamp) -> Option<(Timestamp, Due)> {
-        earliest(self.upcoming().into_iter(), time)
-    }
-
-    /// When the next gate, settlement or seal is due.
-    pub fn next_due(&self) -> Timestamp {
-        let work = self.upcoming().into_iter().map(|(at, _)| at);
-        let all = work.chain(self.seal_due());
-        all.min().expect("a gate is always to come")
-    }
-
     /// Whether a gate of this interval is still open at the time of the last batch.
     pub fn is_gate_open(&self, interval: DeliveryInterval) -> bool {
         interval >= self.next_gate && self.time < interval.gate_closure()

@@ -21,9 +21,6 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::Timestamp;
 use wattle_ordered::Set;
 
-#[doc(hidden)]
-pub use crate::compat::convictions::News;
-
 /// The location of recorded evidence in the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct RecordedEvidence {

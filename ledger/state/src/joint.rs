@@ -24,9 +24,6 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::Money;
 
-#[doc(hidden)]
-pub use crate::compat::joint::JointCourse;
-
 /// The day-ahead auction runs 12 hours before the local day begins.
 pub const BEFORE_DAY_MS: u64 = 12 * 60 * 60 * 1000;
 

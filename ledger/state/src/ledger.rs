@@ -533,17 +533,6 @@ impl Ledger {
         }
     }
 
-    /// Replays a batch from the log, as an auditor does: the header, the bytes of recorded events
-    /// and the hashes of dropped ones. Replay cannot check that an event was correctly dropped,
-    /// only that the leader signed its hash into the batch.
-    pub fn replay(
-        &mut self,
-        header: &SignedHeader,
-        slots: &[Slot],
-    ) -> Result<Applied, BatchRefusal> {
-        self.apply_slots(header.body().term, header, slots, &[])
-    }
-
     fn apply_slots(
         &mut self,
         term: u64,

@@ -28,7 +28,6 @@ pub mod billing;
 pub mod browsers;
 pub mod certificates;
 pub mod clock;
-mod compat;
 pub mod convictions;
 pub mod fairness;
 pub mod foreign;

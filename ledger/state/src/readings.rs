@@ -29,9 +29,6 @@ use wattle_market::substitute;
 use wattle_market::units::WattHours;
 use wattle_ordered::{Map, Set};
 
-#[doc(hidden)]
-pub use crate::compat::readings::Frozen;
-
 /// A register's maximum rise, as a percentage of the meter's rating. Ratings are rounded.
 const RATING_MARGIN_PERCENT: i64 = 105;
 

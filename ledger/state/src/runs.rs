@@ -37,8 +37,6 @@ use wattle_market::settlement::{
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
-#[doc(hidden)]
-pub use crate::compat::runs::Course;
 pub(crate) use billed::FinalRun;
 
 /// The progress of final settlement: a single row, created at activation.
@@ -441,7 +439,7 @@ impl State {
         if !self.certificates.holdings.covers(interval) {
             return Ok(None);
         }
-        let settled = settlement::settle_by(self.pool_rule(interval), park, &inputs);
+        let settled = settlement::settle(self.pool_rule(interval), park, &inputs);
         let settled = settled.map_err(|error| error.to_string())?;
         let lines = settled.points;
         Ok(Some(LastRun { inputs, lines }))
@@ -475,7 +473,7 @@ impl State {
         last: PricedInputs<'_>,
         kept: &Points<SettledInput>,
     ) -> Result<Rerun, String> {
-        let later = settlement::settle_by(rule, &last.park, last.inputs);
+        let later = settlement::settle(rule, &last.park, last.inputs);
         let later = later.map_err(|error| error.to_string())?;
         let earlier = recompute_initial(rule, pinned, kept)?;
         self.post_rerun(earlier, later, last.inputs)
@@ -648,6 +646,6 @@ fn recompute_initial(
         Ok((*point, PointInput { energy, ..*input }))
     };
     let inputs = inputs.iter().map(input).collect::<Result<_, String>>()?;
-    let settled = settlement::settle_by(rule, &park, &inputs).map_err(|error| error.to_string())?;
+    let settled = settlement::settle(rule, &park, &inputs).map_err(|error| error.to_string())?;
     Ok(Some(settled))
 }

@@ -109,7 +109,6 @@ impl Snapshot<'_> {
     pub fn head(&self) -> &SnapshotHead {
         &self.head
     }
-
     /// Streams the snapshot to `sink` in chunks, and returns its trailing SHA-256 checksum.
     ///
     /// # Errors

@@ -75,8 +75,7 @@ impl Driver {
         let (founding, later) = DEFAULT_RULES.split_at(2);
         let mut rules = [founding, optional].concat();
         rules.sort();
-        let genesis =
-            Genesis::sign_with_rules(body, &rules, registrar).expect("the genesis is valid");
+        let genesis = Genesis::sign(body, &rules, None, registrar).expect("the genesis is valid");
         let mut driver = Driver::from_genesis(&genesis, node);
 
         let from = body.first_interval;

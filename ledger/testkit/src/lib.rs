@@ -12,6 +12,7 @@ mod driver;
 mod node;
 pub mod property;
 pub mod reference;
+pub mod shanghai;
 
 pub use driver::{DEFAULT_RULES, Driver, OPERATOR, Seal};
 pub use node::Node;

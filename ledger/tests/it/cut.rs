@@ -11,7 +11,7 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::log::policy::Policy;
 use wattle_formats::log::{Checkpoint, Note};
 use wattle_state::ledger::{Ledger, SignatureCheck};
-use wattle_verify::claim::{Report, Status};
+use wattle_verify::claim::{Claim, Report, Status};
 use wattle_verify::cut::{CutAt, CutError, SealAt, cut, find_seal};
 use wattle_verify::resume::{self, Reading, ResumeFileError, Resumed};
 use wattle_verify::start::StartProof;
@@ -102,10 +102,7 @@ pub(crate) fn check_verifies_in_parts(leaves: &[Vec<u8>], genesis: &Genesis) {
         let (verified, at_next) = verify_resumed(&files, &policy, ledger, next);
         let report = verified.report;
         assert!(report.is_ok(), "after {from}: {:#?}", report.claims);
-        assert_eq!(
-            (report.from, report.history().unwrap().status),
-            (from, Status::Ok)
-        );
+        assert_eq!((report.from, history_status(&report)), (from, Status::Ok));
         ledger = at_next;
     }
     let again = ledger.unwrap().snapshot().to_bytes();
@@ -131,6 +128,12 @@ fn active_park() -> Park {
     park
 }
 
+fn history_status(report: &Report) -> Status {
+    let mut claims = report.claims.iter();
+    let history = claims.find(|finding| finding.claim == Claim::History.name());
+    history.unwrap().status
+}
+
 #[test]
 fn partial_export_verifies_from_any_seal() {
     let park = active_park();
@@ -146,18 +149,14 @@ fn partial_export_verifies_from_any_seal() {
         let report = verify(&files, &policy, &mut |_| {});
         assert!(report.is_ok(), "after {at}: {:#?}", report.claims);
         assert_eq!((report.from, report.size), (at, size));
-        assert_eq!(report.history().unwrap().status, Status::NotChecked);
+        assert_eq!(history_status(&report), Status::NotChecked);
         assert_eq!(report.not_covered, Vec::<String>::new());
         let earlier = full_export(&park.leaves[..at as usize], genesis);
         let report = with_earlier(&files, &policy, &earlier);
         assert!(report.is_ok(), "{:#?}", report.claims);
-        assert_eq!(report.history().unwrap().status, Status::Ok);
+        assert_eq!(history_status(&report), Status::Ok);
         let report = with_earlier(&all, &policy, &earlier);
-        assert_eq!(
-            report.history().unwrap().status,
-            Status::Ok,
-            "whole, and continued"
-        );
+        assert_eq!(history_status(&report), Status::Ok, "whole, and continued");
     }
 }
 
@@ -341,7 +340,7 @@ fn partial_export_with_the_opening_state_of_a_fork_fails_verification() {
         files.insert("checkpoint".to_owned(), note.into_bytes());
     });
     assert_eq!(failed(&report), ["quorum"]);
-    assert_eq!(report.history().unwrap().status, Status::NotChecked);
+    assert_eq!(history_status(&report), Status::NotChecked);
 }
 
 #[test]
@@ -393,7 +392,7 @@ fn export_must_extend_the_earlier_checkpoint_and_the_saved_verification() {
         report.is_ok(),
         "a checkpoint within the cut is the same history"
     );
-    assert_eq!(report.history().unwrap().status, Status::Ok);
+    assert_eq!(history_status(&report), Status::Ok);
     let mut rewritten = park.leaves[..forgery.seal as usize].to_vec();
     rewritten[5].push(0);
     let report = with_earlier(&forgery.files, policy, &full_export(&rewritten, genesis));
@@ -491,7 +490,7 @@ fn saved_verification_round_trips_and_records_unchecked_entries() {
         (report.from, report.unchecked),
         (forgery.seal, forgery.seal)
     );
-    assert_eq!(report.history().unwrap().status, Status::NotChecked);
+    assert_eq!(history_status(&report), Status::NotChecked);
     assert_eq!(kept(again), bytes);
 
     assert_eq!(

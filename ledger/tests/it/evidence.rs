@@ -22,7 +22,7 @@ const LOG: u8 = 2;
 const COSIGNER: u8 = 3;
 
 pub(crate) fn genesis_with_nodes(nodes: u64) -> Genesis {
-    Genesis::sign(&genesis_body(nodes), &key(REGISTRAR)).unwrap()
+    Genesis::sign(&genesis_body(nodes), &[], None, &key(REGISTRAR)).unwrap()
 }
 
 pub(crate) fn event(genesis: &Genesis, seed: u8, sequence: u64, action: Action) -> SignedEvent {

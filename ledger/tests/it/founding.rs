@@ -16,7 +16,7 @@ use wattle_verify::verify;
 const ALL: [RuleSet; 4] = [FinalRuns, PriceIndex, Certificates, Fairness];
 
 fn signed(rules: &[RuleSet]) -> Result<Genesis, GenesisError> {
-    Genesis::sign_with_rules(&genesis_body(1), rules, &key(REGISTRAR))
+    Genesis::sign(&genesis_body(1), rules, None, &key(REGISTRAR))
 }
 
 /// Parses arbitrary bytes as a genesis, signed by the registrar.
@@ -102,8 +102,8 @@ fn genesis_rejects_unordered_rule_sets_and_missing_prerequisites() {
         first_interval: DeliveryInterval(0),
         ..genesis_body(1)
     };
-    assert!(Genesis::sign(&body, &key(REGISTRAR)).is_ok());
-    let error = Genesis::sign_with_rules(&body, &[FinalRuns], &key(REGISTRAR)).unwrap_err();
+    assert!(Genesis::sign(&body, &[], None, &key(REGISTRAR)).is_ok());
+    let error = Genesis::sign(&body, &[FinalRuns], None, &key(REGISTRAR)).unwrap_err();
     assert!(matches!(error, GenesisError::BadRules(_)), "{error}");
 }
 
@@ -112,7 +112,7 @@ fn genesis_without_rule_sets_keeps_the_format_of_the_first_release() {
     let genesis = signed(&[]).unwrap();
     assert_eq!(
         genesis,
-        Genesis::sign(&genesis_body(1), &key(REGISTRAR)).unwrap()
+        Genesis::sign(&genesis_body(1), &[], None, &key(REGISTRAR)).unwrap()
     );
     assert_eq!((genesis.body().version, genesis.rules()), (0, &[][..]));
     // Re-signing a parsed body takes the rule sets only from the argument.
@@ -122,7 +122,7 @@ fn genesis_without_rule_sets_keeps_the_format_of_the_first_release() {
         (1, &ALL[..])
     );
     assert_eq!(
-        Genesis::sign(with_rules.body(), &key(REGISTRAR)).unwrap(),
+        Genesis::sign(with_rules.body(), &[], None, &key(REGISTRAR)).unwrap(),
         genesis
     );
 }

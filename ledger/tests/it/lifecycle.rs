@@ -191,7 +191,7 @@ fn park_catches_up_after_an_outage_in_bounded_batches() {
 fn an_event_of_another_park_is_refused() {
     let mut body = crate::it::park::genesis_body(1);
     body.name = "other-park".to_owned();
-    let other = Genesis::sign(&body, &crate::it::park::key(1)).unwrap();
+    let other = Genesis::sign(&body, &[], None, &crate::it::park::key(1)).unwrap();
     let other = Ledger::found(&other);
     let mut park = Park::founded();
     let event = park.event(

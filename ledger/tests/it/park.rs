@@ -129,7 +129,7 @@ impl Park {
             first_interval,
             ..genesis_body(1)
         };
-        let genesis = Genesis::sign_with_rules(&body, rules, &key(REGISTRAR)).unwrap();
+        let genesis = Genesis::sign(&body, rules, None, &key(REGISTRAR)).unwrap();
         Park::of(Driver::from_genesis(&genesis, node(1)))
     }
 

@@ -191,7 +191,13 @@ fn green_use_report_counts_each_watt_hour_once_at_the_consuming_point() {
     let folder = tempfile::tempdir().unwrap();
     park.export(folder.path());
     let source = Directory::new(folder.path());
-    let all = GreenUse::read(&source, FIRST, FIRST.plus(2)).unwrap();
+    let all = GreenUse::of(
+        &wattle_analysis::opening::Opening::read(&source).unwrap(),
+        None,
+        FIRST,
+        FIRST.plus(2),
+    )
+    .unwrap();
     let sum = |wanted: PointId| {
         let mut sum = Use::default();
         for (_, _, row) in all.rows().filter(|(point, ..)| *point == wanted) {
@@ -225,7 +231,13 @@ fn green_use_report_counts_each_watt_hour_once_at_the_consuming_point() {
     assert_eq!(all.elsewhere[&ParticipantId(1)].transferred, 3_400);
     let factors = all.factors();
     assert_eq!((factors.len(), factors[0].1.year), (1, 2022));
-    let later = GreenUse::read(&source, FIRST.plus(1), FIRST.plus(1)).unwrap();
+    let later = GreenUse::of(
+        &wattle_analysis::opening::Opening::read(&source).unwrap(),
+        None,
+        FIRST.plus(1),
+        FIRST.plus(1),
+    )
+    .unwrap();
     assert_eq!(later.rows().count(), 2);
     assert_eq!(later.elsewhere[&ParticipantId(1)].transferred, 0);
 }

@@ -19,7 +19,7 @@ fn digest(bytes: &[u8]) -> String {
 
 #[test]
 fn genesis_encoding_matches_the_golden_vector() {
-    let genesis = Genesis::sign(&genesis_body(1), &key(REGISTRAR)).unwrap();
+    let genesis = Genesis::sign(&genesis_body(1), &[], None, &key(REGISTRAR)).unwrap();
     assert_eq!(genesis.signed().len(), 493);
     assert_eq!(
         digest(genesis.signed()),
@@ -34,7 +34,7 @@ fn genesis_encoding_matches_the_golden_vector() {
 #[test]
 fn genesis_encoding_with_rule_sets_matches_the_golden_vector() {
     let rules = [RuleSet::FinalRuns, RuleSet::Fairness];
-    let genesis = Genesis::sign_with_rules(&genesis_body(1), &rules, &key(REGISTRAR)).unwrap();
+    let genesis = Genesis::sign(&genesis_body(1), &rules, None, &key(REGISTRAR)).unwrap();
     let body = genesis.signed().split_last_chunk::<64>().unwrap().0;
     assert_eq!(body[0], 1);
     assert!(hex::encode(body).ends_with("02000000000000000000000005000000"));

@@ -217,12 +217,6 @@ impl Report {
         };
         self.unlinked.is_none() && !self.claims.is_empty() && self.claims.iter().all(holds)
     }
-
-    /// The result of the history check, if there is one.
-    pub fn history(&self) -> Option<&Finding> {
-        let mut claims = self.claims.iter();
-        claims.find(|finding| finding.claim == Claim::History.name())
-    }
 }
 
 /// Collects check results, keeping each check's failure at the earliest entry.

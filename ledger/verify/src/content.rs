@@ -9,9 +9,6 @@ use wattle_formats::log::tiles::{
     TILE_WIDTH, TileBuilder, TileFile, TileKind, TilePath, parse_bundle, partials_of,
 };
 
-#[doc(hidden)]
-pub use crate::compat::content::Changed;
-
 /// An export that does not match its checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]

@@ -18,7 +18,6 @@ mod balance;
 mod certificates;
 pub mod claim;
 pub mod collector;
-mod compat;
 pub mod content;
 pub mod corrections;
 pub mod coverage;

@@ -13,9 +13,6 @@ use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
 use wattle_state::ledger::Ledger;
 
-#[doc(hidden)]
-pub use crate::compat::promise::{Recorded, Void};
-
 /// An event's position in the log, and its outcome.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RecordedEvent {

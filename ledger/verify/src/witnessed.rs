@@ -16,9 +16,6 @@ use wattle_formats::log::proof::{root, verify_consistency};
 use wattle_formats::log::tiles::TileHashes;
 use wattle_formats::log::witness::AddCheckpoint;
 
-#[doc(hidden)]
-pub use crate::compat::witnessed::Seen;
-
 /// The claim's name in findings.
 pub const CLAIM: &str = "witnesses";
 

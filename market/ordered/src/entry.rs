@@ -36,13 +36,4 @@ impl<'a, K, V> Entry<'a, K, V> {
     {
         self.or_insert_with(V::default)
     }
-
-    /// Changes the key's value if it has one.
-    #[must_use]
-    pub fn and_modify(self, change: impl FnOnce(&mut V)) -> Entry<'a, K, V> {
-        if self.position.is_there() {
-            change(self.map.row_mut(self.position));
-        }
-        self
-    }
 }

@@ -121,18 +121,6 @@ impl<K, V> Map<K, V> {
         (!self.is_empty()).then(|| self.take(first))
     }
 
-    /// Removes and returns the row with the greatest key.
-    pub fn pop_last(&mut self) -> Option<(K, V)> {
-        let piece = self.pieces.len().checked_sub(1)?;
-        let row = self.pieces[piece].len() - 1;
-        let is_there = true;
-        Some(self.take(RowPosition {
-            piece,
-            row,
-            is_there,
-        }))
-    }
-
     /// Keeps only the rows for which `keep` returns true.
     pub fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
         for piece in &mut self.pieces {

@@ -42,11 +42,6 @@ impl<K> Set<K> {
         self.rows.first_key_value().map(|(key, ())| key)
     }
 
-    /// The greatest member.
-    pub fn last(&self) -> Option<&K> {
-        self.rows.last_key_value().map(|(key, ())| key)
-    }
-
     /// Removes and returns the least member.
     pub fn pop_first(&mut self) -> Option<K> {
         self.rows.pop_first().map(|(key, ())| key)
@@ -83,16 +78,6 @@ impl<K: Ord> Set<K> {
     /// Whether both have no member in common.
     pub fn is_disjoint(&self, other: &Set<K>) -> bool {
         !self.iter().any(|key| other.contains(key))
-    }
-
-    /// Whether `other` contains all members of this set.
-    pub fn is_subset(&self, other: &Set<K>) -> bool {
-        self.iter().all(|key| other.contains(key))
-    }
-
-    /// The members that are not in `other`, in order.
-    pub fn difference(&self, other: &Set<K>) -> impl Iterator<Item = &K> {
-        self.iter().filter(|key| !other.contains(*key))
     }
 
     /// The members within a range, in order. An inverted range is empty.

@@ -23,31 +23,6 @@ pub use error::InvariantError;
 /// # Errors
 /// The first invariant that does not hold.
 pub fn check(
-    park: &ParkTerms,
-    points: &Points<PointInput>,
-    settlement: &Settlement,
-) -> Result<(), InvariantError> {
-    check_by(PoolRule::Limits, park, points, settlement)
-}
-
-/// Checks a settlement as [`check`] does, under the rule of its interval.
-///
-/// # Errors
-/// The first invariant that does not hold.
-pub fn check_by(
-    rule: PoolRule,
-    park: &ParkTerms,
-    points: &Points<PointInput>,
-    settlement: &Settlement,
-) -> Result<(), InvariantError> {
-    check_under(rule, &SolarRules::default(), park, points, settlement)
-}
-
-/// Checks a settlement as [`check_by`] does, with the changes of edition 10.
-///
-/// # Errors
-/// The first invariant that does not hold.
-pub fn check_under(
     rule: PoolRule,
     solar: &SolarRules,
     park: &ParkTerms,

@@ -7,20 +7,6 @@ use super::{ParkTerms, PointSettlement, PoolRule, Settlement};
 use crate::share::{proportion, share};
 use crate::units::{Money, Price, WattHours};
 
-/// What each point pays back because its solar energy stayed in the park, where it replaced grid
-/// energy that costs less than the feed-in price.
-///
-/// `lines` has each point's retail price and settlement, in order. The result has the same order,
-/// or is empty if nobody pays. It is `None` if the total does not fit 64 bits.
-pub fn valley_deductions<'a>(
-    rule: PoolRule,
-    park: &ParkTerms,
-    lines: impl Iterator<Item = (Price, &'a PointSettlement)> + Clone,
-) -> Option<Vec<Money>> {
-    let feed_in = lines.clone().map(|_| park.feed_in);
-    deductions(rule, park, lines, feed_in, false)
-}
-
 /// The solar energy that stayed in the park without a trade: A in step 4.
 pub(super) fn untraded_solar<'a>(lines: impl Iterator<Item = &'a PointSettlement> + Clone) -> i128 {
     let net: i128 = lines.clone().map(|line| i128::from(line.net.0)).sum();

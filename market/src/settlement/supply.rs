@@ -120,26 +120,6 @@ pub fn uncontracted(surplus: WattHours, plant: PointId, contracts: &[Supply]) ->
 /// Computes the contracts' deliveries, serving them in the given order. Returns none if the inputs
 /// are invalid.
 pub fn deliveries(
-    park: &ParkTerms,
-    points: &Points<PointInput>,
-    contracts: &[Supply],
-) -> Vec<SupplyDelivery> {
-    deliveries_by(PoolRule::Values, park, points, contracts)
-}
-
-/// The deliveries under an interval's rule. Under [`PoolRule::Metered`], forward purchases do not
-/// reduce what a buyer takes from a contract.
-pub fn deliveries_by(
-    rule: PoolRule,
-    park: &ParkTerms,
-    points: &Points<PointInput>,
-    contracts: &[Supply],
-) -> Vec<SupplyDelivery> {
-    deliveries_under(rule, &SolarRules::default(), park, points, contracts)
-}
-
-/// The deliveries of plants that may have feed-in prices of their own.
-pub fn deliveries_under(
     rule: PoolRule,
     solar: &SolarRules,
     park: &ParkTerms,
@@ -211,23 +191,11 @@ pub fn deliveries_under(
 }
 
 /// Settles what remains after the deliveries, then adds them to the result as forward trades.
+/// Estimated energy stays within `limits`.
 ///
 /// # Errors
-/// As [`super::settle_by`], or if a delivery exceeds a party's energy or has an invalid price.
+/// As [`super::settle`], or if a delivery exceeds a party's energy or has an invalid price.
 pub fn settle_supplied(
-    rule: PoolRule,
-    park: &ParkTerms,
-    points: &Points<PointInput>,
-    deliveries: &[SupplyDelivery],
-) -> Result<Settlement, SettlementError> {
-    settle_within(rule, park, points, deliveries, &EstimateLimits::default())
-}
-
-/// Settles as [`settle_supplied`] does, within the limits on estimated energy.
-///
-/// # Errors
-/// As [`settle_supplied`].
-pub fn settle_within(
     rule: PoolRule,
     park: &ParkTerms,
     points: &Points<PointInput>,

@@ -20,7 +20,6 @@ use wattle_testkit::reference::book::Reference;
 enum Action {
     Submit(NewOrder),
     Cancel(u32),
-    CancelAll(u32),
     Change(u32, Price, WattHours),
     Replace(u32, Price, WattHours),
 }
@@ -31,7 +30,6 @@ fn perform(book: &mut Book, action: Action) -> Vec<Event> {
     match action {
         Action::Submit(order) => book.submit(&order, &mut sink),
         Action::Cancel(id) => book.cancel(id, &mut sink),
-        Action::CancelAll(account) => book.cancel_all(account, &mut sink),
         Action::Change(id, price, quantity) => book.change(id, price, quantity, &mut sink),
         Action::Replace(id, price, quantity) => book.replace(id, price, quantity, &mut sink),
     }
@@ -45,7 +43,6 @@ fn perform_by_reference(book: &mut Reference, action: Action) -> Vec<Event> {
     match action {
         Action::Submit(order) => book.submit(&order, &mut events),
         Action::Cancel(id) => book.cancel(id, &mut events),
-        Action::CancelAll(account) => book.cancel_all(account, &mut events),
         Action::Change(id, price, quantity) => {
             book.change(id, price, quantity, true, &mut events);
         }
@@ -133,7 +130,6 @@ fn action(range: Range) -> impl Strategy<Value = Action> {
         15 => id(range).prop_map(Action::Cancel),
         12 => change().prop_map(|(id, price, quantity)| Action::Change(id, price, quantity)),
         12 => change().prop_map(|(id, price, quantity)| Action::Replace(id, price, quantity)),
-        1 => (0..4u32).prop_map(Action::CancelAll),
     ]
 }
 
@@ -166,7 +162,7 @@ fn check_against_reference(self_trade: SelfTrade, orders_max: u32, actions: &[Ac
         }
     }
     let count = reference.orders(Side::Buy).count() + reference.orders(Side::Sell).count();
-    assert_eq!((book.len(), book.is_empty()), (count, count == 0));
+    assert_eq!(book.len(), count);
 }
 
 properties! {
@@ -269,7 +265,7 @@ fn check_fills(
             };
             (id, order.side, order.account, price, quantity)
         }
-        Action::Cancel(_) | Action::CancelAll(_) => {
+        Action::Cancel(_) => {
             let filled = |event: &Event| matches!(event, Event::Filled { .. });
             prop_assert!(!events.iter().any(filled), "a cancel trades nothing");
             return Ok(());
@@ -461,7 +457,7 @@ fn the_remainder_of_an_immediate_order_is_cancelled() {
     let quantity = WattHours(5);
     let rest = Event::Cancelled { id, quantity };
     assert_eq!(submit(&mut book, order)[1..], [filled(1, 2, 40, 10), rest]);
-    assert!(book.is_empty());
+    assert_eq!(book.len(), 0);
 }
 
 #[test]
@@ -491,19 +487,6 @@ fn order_id_can_be_reused_only_after_its_order_is_closed() {
         [Event::Accepted { id: 1 }]
     );
     assert_eq!(book.order(1).unwrap().side, Side::Buy);
-}
-
-#[test]
-fn cancel_all_closes_one_accounts_orders_in_the_order_of_ids() {
-    let mut book = Book::new(SelfTrade::Refused);
-    for (id, side, price) in [(5, Side::Sell, 40), (2, Side::Buy, 30), (7, Side::Sell, 41)] {
-        perform(&mut book, Action::Submit(resting(id, side, price, 10)));
-    }
-    submit(&mut book, resting(1, Side::Buy, 30, 10));
-    let quantity = WattHours(10);
-    let cancelled = [2, 5, 7].map(|id| Event::Cancelled { id, quantity });
-    assert_eq!(perform(&mut book, Action::CancelAll(9)), cancelled);
-    assert_eq!((book.len(), book.best(Side::Buy)), (1, Some(Price(30))));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Intervals worked out by hand. Energy in kWh and money in yuan, in the comments as on paper.
 
+use wattle_market::PoolRule;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
 use wattle_market::settlement::{
@@ -71,7 +72,7 @@ fn sunny_noon() -> Settlement {
     set_energy(&mut points, ROOF, 100, 30);
     set_energy(&mut points, PRESS, 0, 50);
     set_energy(&mut points, SHOP, 0, 45);
-    settle(&PARK, &points).unwrap()
+    settle(PoolRule::Limits, &PARK, &points).unwrap()
 }
 
 #[test]
@@ -174,7 +175,7 @@ fn cloudy_noon(enrolled: bool) -> Settlement {
     for input in points.values_mut() {
         input.terms.enrolled = enrolled;
     }
-    settle(&PARK, &points).unwrap()
+    settle(PoolRule::Limits, &PARK, &points).unwrap()
 }
 
 #[test]
@@ -245,7 +246,7 @@ fn battery_charges_from_own_generation_but_its_discharge_is_not_green() {
     energy.load = kwh(10);
     energy.charge = kwh(25);
     energy.discharge = kwh(5);
-    let settlement = settle(&PARK, &points).unwrap();
+    let settlement = settle(PoolRule::Limits, &PARK, &points).unwrap();
     let roof = &settlement.points[&ROOF];
     assert_eq!(
         (roof.green.self_used, roof.green.stored, roof.green.surplus),
@@ -266,7 +267,7 @@ fn estimated_demand_gets_no_certificates() {
     set_energy(&mut points, PRESS, 0, 50);
     set_energy(&mut points, SHOP, 0, 45);
     points.get_mut(&PRESS).unwrap().energy.actual = false;
-    let settlement = settle(&PARK, &points).unwrap();
+    let settlement = settle(PoolRule::Limits, &PARK, &points).unwrap();
     assert_eq!(settlement.postings, sunny_noon().postings);
     // Of the 70 delivered only the shop's 30 can be cancelled; 40 wait with the roof.
     let roof = &settlement.points[&ROOF];
@@ -280,7 +281,7 @@ fn estimated_demand_gets_no_certificates() {
 
 #[test]
 fn park_without_metering_points_has_no_pool_price_and_no_postings() {
-    let settlement = settle(&PARK, &Points::new()).unwrap();
+    let settlement = settle(PoolRule::Limits, &PARK, &Points::new()).unwrap();
     assert_eq!(
         (settlement.pool_price, settlement.postings.len()),
         (None, 0)

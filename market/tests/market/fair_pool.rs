@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use proptest::prelude::*;
 use wattle_market::point::PointId;
 use wattle_market::settlement::{
-    ParkTerms, PointSettlement, PointTerms, PoolRule, Settlement, Tranches, settle, settle_by,
+    ParkTerms, PointSettlement, PointTerms, PoolRule, Settlement, Tranches, settle,
 };
 use wattle_market::share::share;
 use wattle_market::units::{Price, WattHours};
@@ -16,7 +16,7 @@ use wattle_testkit::property::occurs;
 use crate::parks::{Park, idle_park, idle_point, trading_park};
 
 fn settled(park: &Park) -> Settlement {
-    let settlement = settle_by(PoolRule::Values, &park.terms, &park.points).unwrap();
+    let settlement = settle(PoolRule::Values, &park.terms, &park.points).unwrap();
     occurs("a pool trade", settlement.pool_volume.0 > 0);
     settlement
 }
@@ -245,7 +245,7 @@ properties! {
             let terms = &mut input.terms;
             (terms.enrolled, terms.ask_limit, terms.bid_limit) = (true, Price(0), None);
         }
-        prop_assert_eq!(settled(&park), settle(&park.terms, &park.points).unwrap());
+        prop_assert_eq!(settled(&park), settle(PoolRule::Limits, &park.terms, &park.points).unwrap());
     }
 
     /// Compares a tenant's arbitrary settings with enrolling all their points without limits. The

@@ -1,5 +1,6 @@
 //! Inputs that cannot be settled, and settlements that were tampered with.
 
+use wattle_market::PoolRule;
 use wattle_market::limits;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
@@ -46,10 +47,26 @@ fn points() -> Points<PointInput> {
 /// The invariant violation that `change` causes in a valid settlement.
 fn violation_after(change: impl FnOnce(&mut Settlement)) -> InvariantError {
     let points = points();
-    let mut settlement = settle(&PARK, &points).unwrap();
-    assert_eq!(invariants::check(&PARK, &points, &settlement), Ok(()));
+    let mut settlement = settle(PoolRule::Limits, &PARK, &points).unwrap();
+    assert_eq!(
+        invariants::check(
+            PoolRule::Limits,
+            &Default::default(),
+            &PARK,
+            &points,
+            &settlement
+        ),
+        Ok(())
+    );
     change(&mut settlement);
-    invariants::check(&PARK, &points, &settlement).unwrap_err()
+    invariants::check(
+        PoolRule::Limits,
+        &Default::default(),
+        &PARK,
+        &points,
+        &settlement,
+    )
+    .unwrap_err()
 }
 
 fn of(
@@ -69,7 +86,10 @@ fn move_posting(settlement: &mut Settlement, account: Account, kind: PostingKind
 #[test]
 fn invariant_check_detects_a_point_missing_from_the_settlement() {
     assert_eq!(
-        violation_after(|s| s.points.retain(|point, _| *point != STRANGER)),
+        violation_after(|s| {
+            let others = s.points.clone().into_iter();
+            s.points = others.filter(|(point, _)| *point != STRANGER).collect();
+        }),
         InvariantError::PointsDiffer
     );
 }
@@ -326,7 +346,7 @@ fn refused(change: impl FnOnce(&mut ParkTerms, &mut Points<PointInput>)) -> Sett
     let mut park = PARK;
     let mut points = points();
     change(&mut park, &mut points);
-    settle(&park, &points).unwrap_err()
+    settle(PoolRule::Limits, &park, &points).unwrap_err()
 }
 
 fn input(points: &mut Points<PointInput>, point: PointId) -> &mut PointInput {
@@ -454,7 +474,7 @@ fn settlement_does_not_overflow_at_maximum_prices_energy_and_positions() {
         }
         points.insert(PointId(id), input);
     }
-    let settlement = settle(&park, &points).unwrap();
+    let settlement = settle(PoolRule::Limits, &park, &points).unwrap();
     // The wheeling charge cancels the bids of net demand, so only short positions match the plants.
     assert_eq!(settlement.pool_volume.0, 8 * limits::POSITION_MAX_WH);
 }

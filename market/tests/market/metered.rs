@@ -4,7 +4,7 @@ use wattle_market::auction::Quote;
 use wattle_market::minimum::{MinimumQuote, clear_with_minimums};
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
-use wattle_market::settlement::{ParkTerms, PointInput, PoolRule, Settlement, settle_by};
+use wattle_market::settlement::{ParkTerms, PointInput, PoolRule, Settlement, settle};
 use wattle_market::units::{Price, WattHours};
 
 use crate::parks::{Trade, idle_point, trade};
@@ -52,7 +52,7 @@ fn sell(points: &mut Points<PointInput>, seller: usize, buyer: usize, kwh: i64, 
 }
 
 fn settled(rule: PoolRule, retail: i64, points: &Points<PointInput>) -> Settlement {
-    settle_by(
+    settle(
         rule,
         &TERMS.with_export_price_cap([Price(retail)], !rule.is_metered()),
         points,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
+use wattle_market::PoolRule;
 use wattle_market::auction::Quote;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::settlement::{
@@ -15,7 +16,7 @@ use wattle_testkit::property::occurs;
 use crate::parks::{Park, idle_park, trading_park};
 
 fn settled(park: &Park) -> Settlement {
-    let settlement = settle(&park.terms, &park.points).unwrap();
+    let settlement = settle(PoolRule::Limits, &park.terms, &park.points).unwrap();
     occurs("a pool trade", settlement.pool_volume.0 > 0);
     occurs("a certificate transfer", !settlement.transfers.is_empty());
     settlement

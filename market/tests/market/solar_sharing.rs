@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
-use wattle_market::settlement::supply::settle_within;
+use wattle_market::settlement::supply::settle_supplied;
 use wattle_market::settlement::{
     EstimateLimits, OwnFeedIn, ParkTerms, PointInput, PoolRule, Settlement, SolarRules,
 };
@@ -46,7 +46,7 @@ fn settled(points: &Points<PointInput>, rules: SolarRules) -> Settlement {
     let terms = TERMS.with_export_price_cap(points.values().map(|it| it.terms.retail), false);
     let mut limits = EstimateLimits::default();
     limits.solar = rules;
-    settle_within(METERED, &terms, points, &[], &limits).unwrap()
+    settle_supplied(METERED, &terms, points, &[], &limits).unwrap()
 }
 
 fn certified_kwh(settlement: &Settlement) -> Vec<i64> {

@@ -6,7 +6,7 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
 use wattle_market::settlement::{
-    ParkTerms, PointInput, PointSettlement, PoolRule, Settlement, settle_by,
+    ParkTerms, PointInput, PointSettlement, PoolRule, Settlement, settle,
 };
 use wattle_market::spot::{FACTOR_MAX, FACTOR_ONE, SpotFormula, check};
 use wattle_market::units::{Money, Price, WattHours};
@@ -54,7 +54,7 @@ impl SpotPark {
     /// Checks all invariants too.
     fn settled(&self, market: Price) -> Settlement {
         let park = self.at(market);
-        settle_by(PoolRule::Values, &park.terms, &park.points).unwrap()
+        settle(PoolRule::Values, &park.terms, &park.points).unwrap()
     }
 
     /// The shortfall price at the spot cap, and the excess price at the spot floor.

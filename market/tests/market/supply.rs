@@ -6,7 +6,7 @@ use wattle_market::resale::grid_purchases;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::settlement::supply::{Sharing, Supply, SupplyPrice};
 use wattle_market::settlement::supply::{deliveries, settle_supplied};
-use wattle_market::settlement::{PoolRule, settle_by};
+use wattle_market::settlement::{PoolRule, settle};
 use wattle_market::units::Price;
 use wattle_testkit::properties;
 use wattle_testkit::property::occurs;
@@ -36,10 +36,16 @@ fn delivered(sharing: Sharing, retail: i64, feed_in: i64) -> Vec<(i64, i64)> {
         price: SupplyPrice::TariffShare(8_500),
         wheeling: None,
     };
-    deliveries(&park, &points.collect(), &[supply])
-        .iter()
-        .map(|one| (one.energy.0, one.price.0))
-        .collect()
+    deliveries(
+        PoolRule::Values,
+        &Default::default(),
+        &park,
+        &points.collect(),
+        &[supply],
+    )
+    .iter()
+    .map(|one| (one.energy.0, one.price.0))
+    .collect()
 }
 
 #[test]
@@ -74,9 +80,9 @@ properties! {
                 wheeling: Some(Price(price / 20)),
             }
         });
-        let all = deliveries(&park.terms, &park.points, &supplies.collect::<Vec<_>>());
+        let all = deliveries(PoolRule::Values, &Default::default(), &park.terms, &park.points, &supplies.collect::<Vec<_>>());
         occurs("a delivery", !all.is_empty());
-        let settled = settle_supplied(PoolRule::Values, &park.terms, &park.points, &all).unwrap();
+        let settled = settle_supplied(PoolRule::Values, &park.terms, &park.points, &all, &Default::default()).unwrap();
         prop_assert_eq!(settled.postings.iter().map(|one| one.amount.0).sum::<i64>(), 0);
         let moved: i64 = settled.points.values().map(|line| line.sent.0 - line.cancelled.0).sum();
         prop_assert_eq!(moved, 0);
@@ -93,7 +99,7 @@ properties! {
     fn grid_purchases_of_all_points_cover_the_parks_net_import_whatever_the_trades(
         park in trading_park(),
     ) {
-        let settled = settle_by(PoolRule::Values, &park.terms, &park.points).unwrap();
+        let settled = settle(PoolRule::Values, &park.terms, &park.points).unwrap();
         let purchases = grid_purchases(&park.points, &settled);
         let imported = park.points.values().map(|input| -input.energy.net().0).sum::<i64>().max(0);
         occurs("an import beside a trade", imported > 0 && settled.pool_volume.0 > 0);

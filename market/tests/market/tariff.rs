@@ -1,9 +1,9 @@
 //! Shanghai's tariff hour by hour, and tariffs that cannot be used.
-#![allow(deprecated)]
 
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::tariff::{Band, BandPrice, Tariff, TariffError};
 use wattle_market::units::Price;
+use wattle_testkit::shanghai;
 
 /// 2026-01-01 00:00 in Shanghai, which is 2025-12-31 16:00 UTC.
 const NEW_YEAR_MS: u64 = 1_767_225_600_000 - 8 * 3_600_000;
@@ -33,7 +33,9 @@ fn day_of(month: usize) -> &'static str {
 
 #[test]
 fn shanghai_tariff_has_the_expected_price_in_every_interval_of_every_month() {
-    let tariff = Tariff::shanghai_two_part(FLAT).unwrap();
+    let tariff = shanghai::two_part(FLAT);
+    assert_eq!(tariff.check(), Ok(()));
+    assert_eq!(tariff.price_max(), Some(Price(1_440_000)));
     for month in 1..=12 {
         let is_wide = matches!(month, 1 | 7 | 8 | 9 | 12);
         for (hour, letter) in day_of(month).chars().enumerate() {
@@ -59,33 +61,6 @@ fn shanghai_tariff_has_the_expected_price_in_every_interval_of_every_month() {
 }
 
 #[test]
-fn shanghai_prices_are_exact_for_multiples_of_twenty_and_round_down_once_otherwise() {
-    let exact = Tariff::shanghai_two_part(Price(20)).unwrap();
-    assert_eq!(exact.price_max(), Some(Price(45)));
-    // 2.25 · 3 = 6.75, and not 1.25 · ⌊1.8 · 3⌋ = 6.25 before its rounding.
-    assert_eq!(
-        Tariff::shanghai_two_part(Price(3)).unwrap().price_max(),
-        Some(Price(6))
-    );
-    assert_eq!(
-        Tariff::shanghai_two_part(Price(7)).unwrap().price_max(),
-        Some(Price(15))
-    );
-}
-
-#[test]
-fn shanghai_tariff_rejects_a_base_price_out_of_range() {
-    for base in [-1, 44_444_445, i64::MAX] {
-        let refused = Tariff::shanghai_two_part(Price(base));
-        assert!(
-            matches!(refused, Err(TariffError::PriceOutOfRange { .. })),
-            "{base}"
-        );
-    }
-    assert!(Tariff::shanghai_two_part(Price(44_444_444)).is_ok());
-}
-
-#[test]
 fn a_uniform_tariff_has_one_price() {
     let tariff = Tariff::uniform(FLAT);
     assert_eq!(tariff.check(), Ok(()));
@@ -95,7 +70,7 @@ fn a_uniform_tariff_has_one_price() {
 
 #[test]
 fn tariff_round_trips_through_bincode_and_json() {
-    let tariff = Tariff::shanghai_two_part(FLAT).unwrap();
+    let tariff = shanghai::two_part(FLAT);
     let config = bincode::config::legacy();
     let bytes = bincode::encode_to_vec(&tariff, config).unwrap();
     let (decoded, read): (Tariff, usize) = bincode::decode_from_slice(&bytes, config).unwrap();
@@ -106,7 +81,7 @@ fn tariff_round_trips_through_bincode_and_json() {
 
 /// The validation error that `change` causes in a valid tariff.
 fn error_after(change: impl FnOnce(&mut Tariff)) -> TariffError {
-    let mut tariff = Tariff::shanghai_two_part(FLAT).unwrap();
+    let mut tariff = shanghai::two_part(FLAT);
     change(&mut tariff);
     tariff.check().unwrap_err()
 }

@@ -105,7 +105,3 @@ pub use witness::{
     AskedWitness, FollowedLog, FollowedLogs, RecordedCheckpoint, RecordedContradiction,
     WitnessStatus, WitnessedLog,
 };
-
-/// The earlier name of [`RegisteredSettings`].
-#[doc(hidden)]
-pub use registry::RegisteredSettings as RegisteredCapacity;

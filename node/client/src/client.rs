@@ -325,17 +325,6 @@ impl Client {
         self.json("/v1/backup")
     }
 
-    /// Tells the node that a verified backup has all of its entries.
-    pub fn report_backup(&self) -> Result<(), ClientError> {
-        self.post(
-            "/v1/backup/report",
-            true,
-            &[],
-            Duration::ZERO,
-            Response::empty,
-        )
-    }
-
     /// A ticket with which a browser reads what this client's key may read.
     pub fn session(&self) -> Result<SessionTicket, ClientError> {
         self.post("/v1/sessions", true, &[], Duration::ZERO, Response::json)

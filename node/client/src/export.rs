@@ -28,9 +28,6 @@ use wattle_formats::log::Checkpoint;
 use wattle_formats::log::note::Note;
 use wattle_formats::log::tiles::{TilePath, files_of, partials_of};
 
-#[doc(hidden)]
-pub use crate::compat::export::Plain;
-
 /// How long to retry fetching a log file during an outage.
 const RETRY_PERIOD: Duration = Duration::from_secs(60);
 /// The delay between retries.

@@ -11,9 +11,6 @@ use wattle_formats::log::witness::{AddCheckpoint, Head, Refusal, judge};
 use crate::api::FollowedLog;
 use crate::client::{Client, ClientError};
 
-#[doc(hidden)]
-pub use crate::compat::follow::{Found, look};
-
 /// The result of polling a followed log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PollOutcome {

@@ -58,8 +58,6 @@ pub mod client;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod clock;
 #[cfg(not(target_arch = "wasm32"))]
-mod compat;
-#[cfg(not(target_arch = "wasm32"))]
 pub mod durable;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod export;

@@ -39,15 +39,6 @@ pub struct Outbox {
     pub(crate) folder: PathBuf,
 }
 
-/// One event that was sent again.
-#[derive(Debug)]
-pub struct Resent {
-    /// The event.
-    pub event: SignedEvent,
-    /// The result of resending it.
-    pub result: Result<Outcome, OutboxError>,
-}
-
 /// Why an event was not sent, or has no outcome yet; it stays in the outbox.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -337,40 +328,6 @@ impl Outbox {
         }
     }
 
-    /// Stores and sends an event. It leaves the outbox once committed or permanently rejected.
-    ///
-    /// # Errors
-    /// Any [`OutboxError`]; unless it is a refusal, the event stays for [`Outbox::resend_all`].
-    pub fn send(
-        &self,
-        client: &Client,
-        event: &SignedEvent,
-        wait: Duration,
-    ) -> Result<Outcome, OutboxError> {
-        self.store(event)?;
-        let result = client.submit(event, wait);
-        match &result {
-            Ok(Outcome::Committed(outcome)) => self.confirm(event, outcome)?,
-            Err(ClientError::Refused(refusal)) if refusal.is_final() => self.remove(event)?,
-            _ => {}
-        }
-        Ok(result?)
-    }
-
-    /// Sends all queued events, ordered by key and sequence number.
-    ///
-    /// # Errors
-    /// [`OutboxError::File`] and [`OutboxError::NotAnEvent`]. Each event's own result is in the
-    /// returned list.
-    pub fn resend_all(&self, client: &Client, wait: Duration) -> Result<Vec<Resent>, OutboxError> {
-        let mut results = Vec::new();
-        for event in self.waiting()? {
-            let result = self.send(client, &event, wait);
-            results.push(Resent { event, result });
-        }
-        Ok(results)
-    }
-
     /// All queued events, ordered by key and sequence number.
     ///
     /// # Errors
@@ -531,20 +488,5 @@ mod tests {
         assert!(turn(&other).is_some());
         drop(first);
         assert!(turn(&one).is_some());
-    }
-
-    #[test]
-    fn event_stays_in_the_outbox_while_no_node_is_reachable() {
-        let folder = tempfile::tempdir().unwrap();
-        let outbox = Outbox::open(folder.path()).unwrap();
-        let client = Client::new(&["http://127.0.0.1:1".to_owned()]).unwrap();
-        let key = SigningKey::from_seed(&[9; 32]);
-        let event = Author::new(Hash::ZERO, key, 1).sign(cancel(), Timestamp(0));
-        let error = outbox.send(&client, &event, Duration::ZERO).unwrap_err();
-        assert!(
-            matches!(error, OutboxError::Client(ClientError::Unreachable { .. })),
-            "{error}"
-        );
-        assert_eq!(outbox.waiting().unwrap(), [event]);
     }
 }

@@ -83,7 +83,7 @@ mod tests {
                     arrival
                 })
             });
-            let witness = WitnessClient::new(&url, PAUSE_MAX).unwrap();
+            let witness = WitnessClient::new(&url, PAUSE_MAX, &Default::default(), None).unwrap();
             let client = Client::new(&[url]).unwrap();
             for _ in 0..2 {
                 assert!(if is_witness {

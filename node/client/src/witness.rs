@@ -91,30 +91,11 @@ struct Answer {
 impl WitnessClient {
     /// A client of the witness with this submission prefix, such as `http://10.0.0.9:7070`.
     /// `timeout` applies to each request.
+    /// `trust` has the TLS roots for an `https` URL.
     ///
     /// # Errors
     /// [`ClientError::BadUrl`].
-    pub fn new(url: &str, timeout: Duration) -> Result<WitnessClient, ClientError> {
-        WitnessClient::with_trust(url, timeout, &Trust::default())
-    }
-
-    /// Like [`WitnessClient::new`], with the TLS roots for an `https` URL.
-    ///
-    /// # Errors
-    /// [`ClientError::BadUrl`].
-    pub fn with_trust(
-        url: &str,
-        timeout: Duration,
-        trust: &Trust,
-    ) -> Result<WitnessClient, ClientError> {
-        WitnessClient::with_proxy(url, timeout, trust, None)
-    }
-
-    /// Like `with_trust`, optionally through a proxy.
-    ///
-    /// # Errors
-    /// [`ClientError::BadUrl`].
-    pub fn with_proxy(
+    pub fn new(
         url: &str,
         timeout: Duration,
         trust: &Trust,

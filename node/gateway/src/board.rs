@@ -8,9 +8,6 @@ use wattle_client::api::HELD_NOTICE;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::Timestamp;
 
-#[doc(hidden)]
-pub use crate::compat::board::{Board, Trouble};
-
 /// What a problem concerns.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]

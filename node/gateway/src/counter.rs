@@ -11,7 +11,6 @@
 //!
 //! Any other boundary is a gap, which a stored value may fill later.
 
-mod compat;
 #[cfg(test)]
 pub(crate) mod tests;
 
@@ -20,9 +19,6 @@ use wattle_formats::event::Reading;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::samples;
 use wattle_market::units::WattHours;
-
-#[doc(hidden)]
-pub use crate::compat::counter::Seen;
 
 /// How long after an interval's end a sample may still serve as its closing register.
 pub(crate) const LATE_MAX_MS: u64 = 30_000;
@@ -146,25 +142,6 @@ pub enum Doubt {
 }
 
 impl Counter {
-    /// Takes a sample, and returns the registers that it confirms. Each interval is returned once.
-    ///
-    /// # Errors
-    /// [`Doubt`] if the sample is implausible.
-    pub fn validate(
-        &mut self,
-        sample: &RegisterSample,
-        rated_w: Option<u32>,
-    ) -> Result<Vec<Reading>, Doubt> {
-        self.sample(
-            sample,
-            Limits {
-                rated_w,
-                resolution_wh: 1_000,
-                confirm_ms: CONFIRM_MS,
-            },
-        )
-    }
-
     /// The first interval whose end has neither a register nor a gap.
     pub fn next(&self) -> DeliveryInterval {
         self.next

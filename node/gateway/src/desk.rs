@@ -29,9 +29,6 @@ use wattle_formats::registration::MeterKind;
 use wattle_formats::registration::{MeterId, Metering};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 
-#[doc(hidden)]
-pub use crate::compat::desk::{Desk, DeskError, Refused};
-
 /// How long to wait for an event's outcome. The park may still record it afterward.
 const OUTCOME_TIMEOUT: Duration = Duration::from_secs(10);
 /// Intervals that are fetched on each side of the queued readings.

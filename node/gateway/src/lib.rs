@@ -43,7 +43,6 @@ mod add;
 pub mod battery;
 pub mod board;
 mod clock;
-mod compat;
 pub mod config;
 mod control;
 pub mod counter;

@@ -6,7 +6,6 @@
 //! 4. Agreement with the device's own power and ratio: `contradictions`.
 //! 5. Consistency with the ledger: `ledger`.
 
-mod compat;
 mod contradictions;
 pub(crate) mod ledger;
 pub(crate) mod retired;
@@ -567,22 +566,6 @@ impl Meter {
     /// The first interval whose end has no register here yet.
     pub fn next(&self) -> DeliveryInterval {
         self.kept.counter.next()
-    }
-
-    /// Removes the readings in `done`, which were recorded or abandoned, and notes when those in
-    /// `refused` were rejected.
-    ///
-    /// # Errors
-    /// [`MeterError::File`].
-    pub fn settle(&mut self, done: &[Reading], refused: &[Due]) -> Result<(), MeterError> {
-        self.discard(|reading| done.contains(reading));
-        for due in &mut self.kept.due {
-            if let Some(refused) = refused.iter().find(|one| one.reading == due.reading) {
-                due.refused_at = refused.refused_at;
-                self.is_dirty = true;
-            }
-        }
-        self.save()
     }
 
     pub(crate) fn save(&mut self) -> Result<(), MeterError> {

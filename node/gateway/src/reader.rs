@@ -25,9 +25,6 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::samples::is_daylight;
 use wattle_market::units::WattHours;
 
-#[doc(hidden)]
-pub use crate::compat::reader::Shown;
-
 /// How far a device's clock may be off before its timestamps are ignored.
 const CLOCK_OFF_MAX_S: i64 = 30;
 

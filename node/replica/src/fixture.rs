@@ -74,7 +74,7 @@ pub(crate) fn genesis(nodes: u64) -> Genesis {
             source: "test".to_owned(),
         },
     };
-    Genesis::sign(&body, &registrar()).unwrap()
+    Genesis::sign(&body, &[], None, &registrar()).unwrap()
 }
 
 pub(crate) fn config(nodes: u64, node: u64) -> Config {

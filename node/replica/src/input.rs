@@ -2,9 +2,6 @@
 
 use wattle_formats::registration::NodeId;
 
-#[doc(hidden)]
-pub use crate::compat::input::Ahead;
-
 /// An input to `Replica::handle`, which also receives the park time at which it occurred.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Input {

@@ -55,7 +55,6 @@ mod byproducts;
 mod catch_up;
 mod commit;
 mod compaction;
-mod compat;
 mod consensus;
 #[cfg(test)]
 mod fixture;

@@ -110,18 +110,11 @@ pub enum Role {
 impl Replica {
     /// Starts a replica from durable state. Its first outputs repeat all committed leaves after the
     /// snapshot.
+    /// Replicas in one process can share a `verifier`, and with it its results.
     ///
     /// # Errors
     /// Any [`StartError`].
-    pub fn new(config: Config, durable: Durable) -> Result<Replica, StartError> {
-        Replica::with_judge(config, durable, SignatureVerifier::default())
-    }
-
-    /// Like `new`, but shares signature verification results between replicas in one process.
-    ///
-    /// # Errors
-    /// Any [`StartError`].
-    pub fn with_judge(
+    pub fn new(
         config: Config,
         durable: Durable,
         verifier: SignatureVerifier,
@@ -641,11 +634,6 @@ impl Replica {
     /// seal or it has been evicted.
     pub fn cosignatures(&self, size: u64) -> Option<&Map<NodeId, SignedCheckpoint>> {
         self.sealing.signatures(size)
-    }
-
-    /// Verified signatures of peers over other roots than this node computed.
-    pub fn evidence(&self) -> impl Iterator<Item = (NodeId, &SignedCheckpoint)> {
-        self.sealing.evidence()
     }
 
     /// Looks up an event that is pending, or applied but not yet sealed, with its receipts. This

@@ -134,6 +134,7 @@ impl Sealing {
     }
 
     /// Cosignatures of other roots than this node's own.
+    #[cfg(test)]
     pub(crate) fn evidence(&self) -> impl Iterator<Item = (NodeId, &SignedCheckpoint)> {
         self.evidence
             .iter()

@@ -9,9 +9,6 @@ use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
 use wattle_state::ledger::Ledger;
 
-#[doc(hidden)]
-pub use crate::compat::snapshot::Frozen;
-
 /// A copy of the ledger that another thread can serialize while consensus continues.
 #[derive(Debug, Clone)]
 pub struct FrozenLedger {

@@ -15,9 +15,6 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_ordered::Map;
 use wattle_state::billing::MonthStatus;
 
-#[doc(hidden)]
-pub use crate::compat::time::Fit;
-
 /// Reports travel as introductions, which older nodes ignore.
 const REPORT_DOMAIN: &[u8] = b"wattle/clock/v0\n";
 /// Clocks further apart than this disagree about the time.

@@ -34,7 +34,7 @@ use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, get, post};
 use wattle_client::api::Problem;
-use wattle_pages::frame::{Content, Frame, Part, Viewer, page_for, page_without_market};
+use wattle_pages::frame::{Content, Frame, Part, Viewer, page, page_without_market};
 use wattle_pages::{assets, devices, notice, regulator};
 use wattle_words::language::within;
 
@@ -132,7 +132,7 @@ fn render_page(
         }
         content.body = notice::dated(content.body, stale_since, now, offset);
         if asked.has_market {
-            page_for(asked.viewer, &frame, &content)
+            page(asked.viewer, &frame, &content)
         } else {
             page_without_market(asked.viewer, &frame, &content)
         }

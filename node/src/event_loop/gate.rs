@@ -62,16 +62,6 @@ pub(super) struct SubmittedEvidence {
     pub(super) reply: oneshot::Sender<Result<StoreOutcome, Rejection>>,
 }
 
-/// A status update on a submission.
-#[derive(Debug, PartialEq, Eq)]
-pub enum Progress {
-    /// The event is stored, and will be sent to each new leader until it is applied; the node's
-    /// receipt states the deadline.
-    Promised(Vec<u8>),
-    /// The final response, with the log's extent at that time.
-    Answered(Response, Extent),
-}
-
 /// A client's end of a submission.
 #[derive(Debug)]
 pub struct Submission {
@@ -80,21 +70,6 @@ pub struct Submission {
 }
 
 impl Submission {
-    /// The next update, or `None` if the node is shutting down.
-    pub async fn next(&mut self) -> Option<Progress> {
-        if !self.receipt.is_terminated()
-            && let Ok(receipt) = (&mut self.receipt).await
-        {
-            return Some(Progress::Promised(receipt));
-        }
-        if self.answer.is_terminated() {
-            return None;
-        }
-
-        let (response, log) = (&mut self.answer).await.ok()?;
-        Some(Progress::Answered(response, log))
-    }
-
     /// The receipt, if one was issued, and the response, if it arrives within `wait`. Both are
     /// missing only at a shutdown. A receipt alone does not wake the task before that time.
     pub(crate) async fn outcome(

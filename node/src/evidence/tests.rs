@@ -58,7 +58,7 @@ fn genesis() -> Genesis {
             source: "test".to_owned(),
         },
     };
-    Genesis::sign(&body, &key(1, 0)).unwrap()
+    Genesis::sign(&body, &[], None, &key(1, 0)).unwrap()
 }
 
 fn events(author: u64, sequence: u64) -> Evidence {

@@ -56,19 +56,6 @@ impl SnapshotFile {
         encode(DOMAIN, head, &self.partials, ledger)
     }
 
-    /// Reads a file.
-    ///
-    /// # Errors
-    /// Any [`SnapshotFileError`].
-    pub fn decode(bytes: &[u8]) -> Result<SnapshotFile, SnapshotFileError> {
-        let (SnapshotPosition { head, partials }, ledger) = decode(DOMAIN, bytes)?;
-        let ledger = ledger.to_vec();
-        Ok(SnapshotFile {
-            snapshot: Snapshot { head, ledger },
-            partials,
-        })
-    }
-
     /// The snapshot's position.
     pub fn place(&self) -> SnapshotPosition {
         SnapshotPosition {

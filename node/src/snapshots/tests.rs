@@ -32,8 +32,15 @@ fn file(index: u64) -> SnapshotFile {
     }
 }
 
-fn newest(scan: &SnapshotScan) -> Option<&SnapshotFile> {
-    scan.newest.as_ref().map(|(file, _)| file)
+/// The newest intact snapshot with its ledger's bytes, and the files that were set aside.
+fn read_newest(folder: &Path) -> (Option<SnapshotFile>, Vec<PathBuf>) {
+    let mut broken = Vec::new();
+    let newest = open_newest(folder, &mut broken).unwrap().map(|mut opened| {
+        let mut ledger = Vec::new();
+        io::Read::read_to_end(&mut opened.ledger, &mut ledger).unwrap();
+        contents(opened, ledger).0
+    });
+    (newest, broken)
 }
 
 #[test]
@@ -64,12 +71,17 @@ fn snapshot_position_files_are_retained_as_long_as_their_snapshots() {
 fn snapshot_file_round_trips_and_detects_corruption() {
     let file = file(9);
     let bytes = file.encode();
-    assert_eq!(SnapshotFile::decode(&bytes), Ok(file));
+    let folder = tempfile::tempdir().unwrap();
+    let read = |bytes: &[u8]| {
+        fs::write(folder.path().join("00000000000000000009.snapshot"), bytes).unwrap();
+        read_newest(folder.path()).0
+    };
+    assert_eq!(read(&bytes), Some(file));
     for at in (0..bytes.len()).step_by(7) {
         let mut changed = bytes.clone();
         changed[at] ^= 1;
-        assert!(SnapshotFile::decode(&changed).is_err(), "byte {at}");
-        assert!(SnapshotFile::decode(&bytes[..at]).is_err(), "cut at {at}");
+        assert!(read(&changed).is_none(), "byte {at}");
+        assert!(read(&bytes[..at]).is_none(), "cut at {at}");
     }
 }
 
@@ -81,21 +93,21 @@ fn two_snapshots_are_kept_and_the_older_is_the_fallback() {
         assert_eq!(written.index, index);
     }
     assert_eq!(paths(folder.path(), EXTENSION).unwrap().len(), 2);
-    let found = read_newest(folder.path()).unwrap();
-    assert_eq!(newest(&found), Some(&file(1_000)));
-    assert!(found.broken.is_empty());
+    let (newest, broken) = read_newest(folder.path());
+    assert_eq!(newest, Some(file(1_000)));
+    assert!(broken.is_empty());
 
     let path = paths(folder.path(), EXTENSION).unwrap().pop().unwrap();
     let mut bytes = fs::read(&path).unwrap();
     let last = bytes.len() - 1;
     bytes[last] ^= 1;
     fs::write(&path, bytes).unwrap();
-    let found = read_newest(folder.path()).unwrap();
-    assert_eq!(newest(&found), Some(&file(90)));
-    assert_eq!(found.broken.len(), 1);
+    let (newest, broken) = read_newest(folder.path());
+    assert_eq!(newest, Some(file(90)));
+    assert_eq!(broken.len(), 1);
     // It is kept for inspection and skipped by later reads.
-    assert!(found.broken[0].exists());
-    assert!(read_newest(folder.path()).unwrap().broken.is_empty());
+    assert!(broken[0].exists());
+    assert!(read_newest(folder.path()).1.is_empty());
 }
 
 #[test]
@@ -107,8 +119,8 @@ fn half_written_snapshot_is_ignored() {
         b"half",
     )
     .unwrap();
-    let found = read_newest(folder.path()).unwrap();
-    assert_eq!((newest(&found), found.broken.len()), (Some(&file(5)), 0));
+    let (newest, broken) = read_newest(folder.path());
+    assert_eq!((newest, broken.len()), (Some(file(5)), 0));
 }
 
 #[test]
@@ -123,7 +135,7 @@ fn unreadable_snapshot_falls_back_to_the_previous_one() {
         fs::remove_file(&path).unwrap();
         fs::create_dir(&path).unwrap();
     }
-    let found = read_newest(folder.path()).unwrap();
-    assert_eq!((newest(&found), found.broken.len()), (Some(&file(5)), 1));
+    let (newest, broken) = read_newest(folder.path());
+    assert_eq!((newest, broken.len()), (Some(file(5)), 1));
     assert_eq!(read_places(folder.path()).unwrap(), [file(5).place()]);
 }

@@ -140,7 +140,7 @@ fn unregistered_node_is_disconnected_even_with_the_network_key() {
     let mut stranger = Park::new(2);
     let mut body = stranger.genesis.body().clone();
     body.nodes[0] = park.genesis.body().nodes[0].clone();
-    let genesis = Genesis::sign(&body, &stranger.registrar).unwrap();
+    let genesis = Genesis::sign(&body, &[], None, &stranger.registrar).unwrap();
     fs::write(stranger.path("genesis"), genesis.signed()).unwrap();
     fs::copy(park.path("network.key"), stranger.path("network.key")).unwrap();
     stranger.configs[1].peers[0].address = first.ready.p2p_addr.to_string();

@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 use wattle_formats::rejection::Rejection;
+use wattle_words::language;
 
 const METRICS: &str = "# Node metrics
 
@@ -63,7 +64,7 @@ fn rejections_page_is_made_from_the_rules_and_the_catalog() {
         let code = rejection.code();
         let name = rejection.name();
         let english = rejection.sentence();
-        let chinese = wattle_words::language::texts().get(english);
+        let chinese = language::within(language::Language::Chinese, language::catalog).get(english);
         let chinese = chinese.unwrap_or_else(|| panic!("zh-CN.po has no translation for {name}"));
         writeln!(page, "| {code} | `{name}` | {english} | {chinese} |").unwrap();
     }

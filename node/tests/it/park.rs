@@ -113,7 +113,7 @@ impl Park {
             regulator: regulator.public(),
         };
         let body = genesis_body("test", first, administrative_keys, records);
-        let genesis = Genesis::sign_with_rules(&body, rules, &registrar).unwrap();
+        let genesis = Genesis::sign(&body, rules, None, &registrar).unwrap();
         fs::write(folder.path().join("genesis"), genesis.signed()).unwrap();
         setup::create_network_key(&folder.path().join("network.key")).unwrap();
         let configs = configs(nodes, clock(folder.path()));

@@ -302,10 +302,6 @@ fn quotes_and_advice_use_the_prices_of_the_delivery_interval() {
         Warning::of(&legs, &registry, genesis),
         Some(Warning::AboveRetail(p(450_000), p(440_000)))
     );
-    #[allow(deprecated)]
-    let suggested = [FIRST, DAY]
-        .map(|at| wattle_checks::advice::suggested_limit(PointId(2), at, &registry, genesis));
-    assert_eq!(suggested, [None, Some(p(720_000 - 50_000))]);
 
     // 10 kWh at 0.50 plus 0.05 wheeling. A later change does not alter the reservation.
     let buy = order(Side::Buy, DAY, 10_000, 500_000);

@@ -46,7 +46,7 @@ fn a_data_folder_of_another_park_is_refused_and_not_changed() {
     // Another park with the same keys: only the store can tell.
     let mut body = park.genesis.body().clone();
     body.name = "other".to_owned();
-    let other = wattle_formats::genesis::Genesis::sign(&body, &park.registrar).unwrap();
+    let other = wattle_formats::genesis::Genesis::sign(&body, &[], None, &park.registrar).unwrap();
     fs::write(park.path("genesis"), other.signed()).unwrap();
     let (code, text) = park.start_failing(1);
     assert_eq!(code, Some(3));

@@ -123,7 +123,7 @@ fn tls_connection_succeeds_for_clients_that_trust_the_parks_genesis_or_ca() {
     let registrar = SigningKey::from_seed(&[201; 32]);
     let mut founded = other.genesis.body().clone();
     founded.registrar = registrar.public();
-    let stranger = Genesis::sign(&founded, &registrar).unwrap();
+    let stranger = Genesis::sign(&founded, &[], None, &registrar).unwrap();
     refused(&client(node.url(), Trust::of_park(&stranger)), "");
     certify(&other, "127.0.0.1", 30);
     let only = Trust::only(&other.path("authority.crt")).unwrap();

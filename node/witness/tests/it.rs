@@ -90,7 +90,13 @@ fn serve(folder: &TempDir) -> SocketAddr {
 }
 
 fn client(address: SocketAddr) -> WitnessClient {
-    WitnessClient::new(&format!("http://{address}"), PATIENCE).unwrap()
+    WitnessClient::new(
+        &format!("http://{address}"),
+        PATIENCE,
+        &Default::default(),
+        None,
+    )
+    .unwrap()
 }
 
 /// Sends bytes as they are and gives status, content type and body of the answer.

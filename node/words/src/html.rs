@@ -1,13 +1,8 @@
 //! Self-contained HTML pages, without scripts or external resources.
 
-mod compat;
-
 use maud::{Markup, PreEscaped, html};
 
 use crate::language;
-
-#[allow(deprecated)]
-pub use compat::{begin, escaped};
 
 /// The style sheet of printable reports.
 pub const STYLE: &str = include_str!("report.css");

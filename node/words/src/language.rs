@@ -7,8 +7,6 @@
 //! A text with two meanings takes a context, as in `tr!("column" => "enrolled")`, and has an entry
 //! with that `msgctxt` in the catalog.
 
-pub mod pattern;
-
 use std::borrow::Cow;
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -16,9 +14,6 @@ use std::ffi::{OsStr, OsString};
 use std::sync::OnceLock;
 
 pub use tr::{set_translator, tr};
-
-#[doc(hidden)]
-pub use crate::compat::language::{Spoken, speak, spoken};
 
 /// A language.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -129,11 +124,6 @@ macro_rules! message {
 /// The messages of the current language.
 pub fn catalog() -> &'static Catalog {
     CATALOGS[current_language() as usize].get_or_init(built_in)
-}
-
-/// The Chinese messages.
-pub fn texts() -> &'static Catalog {
-    within(Language::Chinese, catalog)
 }
 
 /// Selects a language and supplies its catalog, before any message is formatted.

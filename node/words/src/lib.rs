@@ -23,7 +23,6 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod amount;
-mod compat;
 pub mod csv;
 pub mod display_name;
 pub mod document;
@@ -35,9 +34,6 @@ pub mod table;
 pub mod terminal;
 pub mod text;
 pub mod view;
-
-#[doc(hidden)]
-pub use crate::compat::root::speaks_here;
 
 /// Enables translation of this package's messages. A dependent package calls this, and enables its
 /// own with `tr::set_translator!(wattle_words::language::CatalogTranslator)`.

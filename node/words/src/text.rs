@@ -1,7 +1,5 @@
 //! Sanitizes untrusted text for display.
 
-#[doc(hidden)]
-pub use crate::compat::text::is_unseen;
 /// Whether a character is a control character, is invisible, or changes the text direction.
 pub fn is_invisible(character: char) -> bool {
     let is_format = matches!(character, '\u{200b}' | '\u{feff}' | '\u{2028}'..='\u{202e}'

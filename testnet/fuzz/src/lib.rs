@@ -26,8 +26,6 @@
 //! toolchain; the folder `libfuzzer` is a workspace of its own for `cargo fuzz`, and the only place
 //! that knows libFuzzer.
 
-#[cfg(feature = "targets")]
-mod compat;
 pub mod mutate;
 #[cfg(feature = "targets")]
 pub mod park;

@@ -25,9 +25,6 @@ use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_testkit::{Driver, Node};
 
-#[doc(hidden)]
-pub use crate::compat::park::lived;
-
 /// 2026-07-31 12:00 in Shanghai: a month ends soon.
 pub const FIRST: DeliveryInterval = DeliveryInterval(1_980_928 + 30 * 96 + 48);
 
@@ -83,7 +80,7 @@ pub fn genesis() -> Genesis {
             source: "a source".to_owned(),
         },
     };
-    Genesis::sign(&body, &key(1)).expect("the park is sound")
+    Genesis::sign(&body, &[], None, &key(1)).expect("the park is sound")
 }
 
 /// The actions that set up the park's tenants, with their authors' key seeds.

@@ -29,9 +29,6 @@ use wattle_testkit::Driver;
 use wattle_verify::resume::VERIFIED_DOMAIN;
 use wattle_verify::start::StartProof;
 
-#[doc(hidden)]
-pub use crate::compat::seeds::lived;
-
 /// The leaves of a short log, with the signed events and the header that made them.
 struct Log {
     leaves: Vec<Vec<u8>>,

@@ -13,9 +13,6 @@ use wattle_state::clock::Clock;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_state::table_number;
 
-#[doc(hidden)]
-pub use crate::compat::state::go_on;
-
 /// The bytes of a target: rows, then steps.
 pub fn encode(rows: &[Row], steps: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();

@@ -38,7 +38,6 @@
 
 pub mod args;
 pub mod checkers;
-mod compat;
 pub mod coverage;
 pub mod digest;
 pub mod disk;

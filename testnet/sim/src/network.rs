@@ -5,9 +5,6 @@ use crate::random::Stream;
 use wattle_formats::registration::NodeId;
 use wattle_ordered::Set;
 
-#[doc(hidden)]
-pub use crate::compat::network::{Fate, Letter};
-
 /// Decides when a message arrives, and whether.
 #[derive(Debug)]
 pub struct Network {

@@ -8,9 +8,6 @@ use wattle_defaults::park::UTC_OFFSET_MINUTES;
 use wattle_formats::registration::RuleSet;
 use wattle_market::interval::DeliveryInterval;
 
-#[doc(hidden)]
-pub use crate::compat::options::Plant;
-
 /// A deliberately injected bug, to test that a checker finds it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum InjectedBug {

@@ -49,22 +49,12 @@ pub struct Park {
     pub meters: Vec<(Meter, SigningKey)>,
 }
 
-/// [`Park::start`] of a park that begins at [`FIRST_INTERVAL`].
-pub fn start() -> Timestamp {
-    FIRST_INTERVAL.start().minus_millis(LEAD_MS)
-}
-
 impl Park {
-    /// Founds a park without rule sets.
-    pub fn found(seed: u64, nodes: u64) -> Park {
-        Park::with_rules(seed, nodes, FIRST_INTERVAL, &[])
-    }
-
     /// Founds a park with the default genesis and the given rule sets.
     ///
     /// # Panics
     /// If a genesis cannot have these rule sets or this many nodes.
-    pub fn with_rules(seed: u64, nodes: u64, first: DeliveryInterval, rules: &[RuleSet]) -> Park {
+    pub fn found(seed: u64, nodes: u64, first: DeliveryInterval, rules: &[RuleSet]) -> Park {
         let mut stream = Stream::new(seed, "keys");
         let mut key = || SigningKey::from_seed(&stream.bytes());
         let registrar = key();
@@ -83,7 +73,7 @@ impl Park {
             regulator: regulator.public(),
         };
         let body = genesis_body("simulated", first, administrative_keys, records);
-        let genesis = Genesis::sign_with_rules(&body, rules, &registrar)
+        let genesis = Genesis::sign(&body, rules, None, &registrar)
             .expect("the body and its rule sets are valid");
         let tenants = (0..PARTICIPANTS).map(|_| key()).collect();
         let meters = meters().map(|meter| {

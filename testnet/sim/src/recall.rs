@@ -8,9 +8,6 @@ use std::sync::{Mutex, PoisonError};
 use wattle_formats::keys::judge::SharedVerifications;
 use wattle_formats::keys::{PublicKey, Signature, SignatureError};
 
-#[doc(hidden)]
-pub use crate::compat::recall::Recalled;
-
 /// The cache key.
 type CacheKey = (Signature, PublicKey, Vec<u8>);
 

@@ -219,7 +219,7 @@ impl Simulation {
     fn new(options: Options, trace: Option<fn(&str)>) -> Simulation {
         let first = options.first_interval;
         let rules = &options.rules.founding;
-        let park = Park::with_rules(options.seed, options.nodes, first, rules);
+        let park = Park::found(options.seed, options.nodes, first, rules);
         let ids: Vec<NodeId> = (1..=options.nodes).map(NodeId).collect();
         let mut clocks = Stream::new(options.seed, "clocks");
         let far_ahead = options.clock_far_ahead.then(|| *clocks.pick(&ids));
@@ -425,7 +425,7 @@ impl Simulation {
             format!("starts from {size} leaves with {entries} entries after {start}")
         });
         let mut replica =
-            Replica::with_judge(config, durable, self.verifier.clone()).map_err(|error| {
+            Replica::new(config, durable, self.verifier.clone()).map_err(|error| {
                 let what = format!("node {id} does not start: {error}");
                 Failure::Correctness {
                     checker: "start",

@@ -161,19 +161,8 @@ impl Workload {
 
     /// What is submitted at this moment: at most one event. `is_promised` tells whether a node has
     /// stored an event and promised to carry it.
+    /// Cancellations, corrections and bills refer to a node's `state`.
     pub fn next(
-        &mut self,
-        real_ms: u64,
-        park_time: Timestamp,
-        is_promised: impl Fn(&Hash) -> bool,
-    ) -> Option<Submission> {
-        let state = State::found(&self.park.genesis);
-        self.next_for(&state, real_ms, park_time, is_promised)
-    }
-
-    /// Like [`Self::next`], but also generates the actions that refer to a node's `state`, such as
-    /// cancellations, corrections and bills.
-    pub fn next_for(
         &mut self,
         state: &State,
         real_ms: u64,

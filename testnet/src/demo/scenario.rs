@@ -27,9 +27,6 @@ use tokens::Tokens;
 
 use crate::harness::solo::SoloPark;
 
-#[doc(hidden)]
-pub use crate::demo::compat::scenario::{Failed, Passed, Wrong};
-
 /// Counts for a scenario that passed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ScenarioCounts {

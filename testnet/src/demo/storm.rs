@@ -19,9 +19,6 @@ use crate::harness::profile::{MeterKind, PARK_UTC_OFFSET_MINUTES, ParkProfile, f
 use crate::harness::replay::ParkPrices;
 use crate::table::{Align, Table};
 
-#[doc(hidden)]
-pub use crate::demo::compat::storm::Served;
-
 /// How many days it lasts.
 const DAYS: usize = 5;
 /// A Monday in November.

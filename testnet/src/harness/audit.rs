@@ -9,7 +9,7 @@ use wattle_defaults::park::OPERATOR;
 use wattle_formats::export::Progress;
 use wattle_formats::log::Policy;
 use wattle_market::interval::DeliveryInterval;
-use wattle_market::units::{Money, Price, WattHours};
+use wattle_market::units::{Money, WattHours};
 use wattle_verify::claim::Report;
 use wattle_verify::directory::Directory;
 use wattle_verify::verify;
@@ -241,12 +241,6 @@ impl Audit {
     #[must_use]
     pub fn total_money(&self, of: impl Fn(&Tenant) -> Money) -> Money {
         Money(self.tenants.iter().map(|tenant| of(tenant).0).sum())
-    }
-
-    /// The lowest and highest price, where anything traded.
-    #[must_use]
-    pub fn price_range(&self) -> Option<(Price, Price)> {
-        Some((Price(self.price_min?), Price(self.price_max?)))
     }
 
     /// The first settled interval.

@@ -25,9 +25,6 @@ use simbench::year::Year;
 
 use park::Tenant;
 
-#[doc(hidden)]
-pub use crate::harness::compat::datasets::Available;
-
 /// The default first day: a partly cloudy July workday, which the previous day predicts only
 /// roughly.
 pub const DEFAULT_FIRST_DAY: Date = jiff::civil::date(2016, 7, 8);

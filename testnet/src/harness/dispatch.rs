@@ -24,9 +24,6 @@ use wattle_market::units::WattHours;
 
 use crate::harness::profile::quarter_of_day;
 
-#[doc(hidden)]
-pub use crate::harness::compat::dispatch::Serves;
-
 /// Whose demand a battery discharges for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ServedDemand {

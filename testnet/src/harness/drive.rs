@@ -4,8 +4,6 @@
 //! of the machine cannot change a result. Each building sends to its own node and fails over to
 //! the others. An event is resent unchanged until it has an outcome.
 
-mod compat;
-
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 use wattle_ordered::Map;
@@ -19,12 +17,6 @@ use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::park::{Park, client, wait_for};
 use crate::harness::profile::ParkProfile;
 use crate::harness::script::{Script, Step, may_be_rejected};
-
-#[allow(deprecated)]
-pub use compat::wait_until;
-
-#[doc(hidden)]
-pub use crate::harness::compat::drive::live;
 
 /// How long one step, such as the start of a node, may take before the run fails.
 pub(crate) const STEP_TIMEOUT: Duration = Duration::from_secs(120);
@@ -171,24 +163,6 @@ pub fn register(
             .all(|status| status.tree_size >= size)
             .then_some(()))
     })
-}
-
-/// Sends all orders and readings of the script.
-///
-/// # Errors
-/// See [`Driver::submit`].
-pub fn run_script(
-    park: &Park,
-    profile: &ParkProfile,
-    script: &Script<'_>,
-    keyring: &Keyring,
-    tally: &Tally,
-) -> anyhow::Result<()> {
-    let mut driver = Driver::new(park, profile, keyring);
-    script
-        .timeline()
-        .take_while(|_| !tally.stop.load(Ordering::Relaxed))
-        .try_for_each(|(_, steps)| driver.submit(steps, tally))
 }
 
 /// A signer's building. Signers without a meter or point use the first building.

@@ -32,7 +32,6 @@ pub enum MeterKind {
 impl MeterKind {
     /// Every kind, in the order in which meters are numbered.
     pub const ALL: [Self; 4] = [Self::Load, Self::Pv, Self::Charge, Self::Discharge];
-
     /// The word that stands for it in a CSV file.
     #[must_use]
     pub fn name(self) -> &'static str {
@@ -42,12 +41,6 @@ impl MeterKind {
             Self::Charge => "charge",
             Self::Discharge => "discharge",
         }
-    }
-
-    /// The kind a word stands for.
-    #[must_use]
-    pub fn from_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
 }
 
@@ -254,13 +247,5 @@ mod tests {
         assert_eq!(quarter_of_day(noon), 0);
         assert_eq!(quarter_of_day(DeliveryInterval(noon.0 + 95)), 95);
         assert_eq!(first_interval_of(jiff::civil::date(1950, 1, 1)), None);
-    }
-
-    #[test]
-    fn every_meter_kind_has_its_own_name() {
-        for kind in MeterKind::ALL {
-            assert_eq!(MeterKind::from_name(kind.name()), Some(kind));
-        }
-        assert_eq!(MeterKind::from_name("PV"), None);
     }
 }

@@ -1,7 +1,5 @@
 //! Settles a park's days through the ledger in this process, without nodes or a network.
 
-mod compat;
-
 use std::sync::LazyLock;
 
 use thiserror::Error;
@@ -26,9 +24,6 @@ use crate::harness::record::{self, RecordError};
 use crate::harness::report::{Report, ReportError, SettledInterval};
 use crate::harness::script::ItemsPerEvent;
 use crate::harness::strategy::PublicPrices;
-
-#[allow(deprecated)]
-pub use compat::metered_energy;
 
 /// The default tariff as the genesis holds it.
 static WORKDAYS: LazyLock<Tariff> = LazyLock::new(|| defaults::tariff().workdays());

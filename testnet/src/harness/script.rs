@@ -34,9 +34,6 @@ use crate::harness::profile::{MeterKind, MeterProfile, ParkProfile, PointProfile
 use crate::harness::replay::ParkPrices;
 use timeline::Timeline;
 
-#[doc(hidden)]
-pub use crate::harness::compat::script::Lists;
-
 /// Each tenant's opening deposit per two weeks of simulation: an assumed 200,000 yuan.
 pub const OPENING_DEPOSIT: Money = Money(200_000 * Money::YUAN.0);
 /// The days that one opening deposit covers.
@@ -163,9 +160,9 @@ impl<'a> Script<'a> {
             ..defaults::genesis_body("testnet", self.profile.first_interval, offices, nodes)
         };
         if self.has_default_rules {
-            Genesis::sign_with_rules(&body, &defaults::founding_rules(), &registrar)
+            Genesis::sign(&body, &defaults::founding_rules(), None, &registrar)
         } else {
-            Genesis::sign(&body, &registrar)
+            Genesis::sign(&body, &[], None, &registrar)
         }
     }
 
@@ -253,12 +250,6 @@ impl<'a> Script<'a> {
             steps.push((Signer::Tenant(self.tenant_of(point)), enrol));
         }
         steps
-    }
-
-    /// Orders and readings of all days, in the order of their times.
-    #[must_use]
-    pub fn days(&self) -> Vec<Step> {
-        self.timeline().flat_map(|(_, steps)| steps).collect()
     }
 
     /// The same steps one interval at a time, including intervals in which nothing is signed.

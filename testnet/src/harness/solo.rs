@@ -19,9 +19,6 @@ use crate::harness::export::Files;
 use crate::harness::keyring::Keyring;
 use crate::harness::record::Recording;
 
-#[doc(hidden)]
-pub use crate::harness::compat::solo::Told;
-
 /// The one node.
 pub const NODE: NodeId = NodeId(1);
 /// A batch after this delay seals whatever was recorded.
@@ -113,12 +110,6 @@ impl SoloPark {
     /// Lets park time pass, with a batch whenever something is due. Time does not go back.
     pub fn advance_to(&mut self, time: Timestamp) {
         self.driver.advance_to(time);
-        self.collect_facts();
-    }
-
-    /// Lets a long time pass with fewer batches: one a day, and as many as the backlog needs.
-    pub fn skip_to(&mut self, time: Timestamp) {
-        self.driver.skip_to(time);
         self.collect_facts();
     }
 

@@ -24,9 +24,6 @@ use wattle_market::units::{Price, WattHours};
 
 use crate::harness::profile::{MeterKind, ParkProfile, PointProfile};
 
-#[doc(hidden)]
-pub use crate::harness::compat::strategy::Knowledge;
-
 /// A tenant's way of trading, in thousandths.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Strategy {
@@ -71,18 +68,6 @@ pub struct PublicPrices {
 }
 
 impl TenantOutlook {
-    /// What a point's tenant knows about an interval. Only this function gives a tenant access to
-    /// the profile, and it reads the previous day, never `interval` itself.
-    #[must_use]
-    pub fn of(
-        profile: &ParkProfile,
-        point: &PointProfile,
-        interval: DeliveryInterval,
-        prices: PublicPrices,
-    ) -> Self {
-        Self::days_before(1, profile, point, interval, prices)
-    }
-
     /// The same for orders placed before the previous day's readings exist. The day `days` days
     /// earlier is used instead of the previous day.
     #[must_use]

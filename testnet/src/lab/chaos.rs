@@ -93,20 +93,12 @@ pub struct ChaosFigures {
 }
 
 /// Runs a park in `folder` while injecting faults, and checks the result.
+/// With a number of `faults`, the duration only says how much trading to prepare.
 ///
 /// # Errors
 /// If a write was lost, duplicated or out of order, the nodes do not agree afterwards, or the log
 /// does not verify.
-pub fn run(
-    folder: &Path,
-    settings: &ChaosSettings,
-    say: &(dyn Fn(&str) + Sync),
-) -> anyhow::Result<ChaosFigures> {
-    run_campaign(folder, settings, None, say)
-}
-
-/// The same. With a number of `faults`, the duration only says how much trading to prepare.
-pub(crate) fn run_campaign(
+pub(crate) fn run(
     folder: &Path,
     settings: &ChaosSettings,
     faults: Option<u16>,

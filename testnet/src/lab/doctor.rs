@@ -16,7 +16,6 @@ pub use views::ForgedView;
 
 use wattle_fuzz::mutate::Mutator;
 
-use wattle_formats::genesis::Genesis;
 use wattle_formats::log::Policy;
 use wattle_verify::claim::{Finding, Report, Status};
 use wattle_verify::verify;
@@ -27,9 +26,6 @@ use crate::harness::keyring::Keyring;
 use crate::harness::profile::ParkProfile;
 use crate::harness::record::Recording;
 use crate::harness::replay::ParkPrices;
-
-#[doc(hidden)]
-pub use crate::lab::compat::doctor::{Doctored, DoctoredView, Numbers, Surgery};
 
 /// Tenants and intervals of the small park: enough for trades, estimates and certificates.
 const TENANTS: usize = 3;
@@ -132,12 +128,6 @@ impl Forger {
             );
         }
         Ok(forger)
-    }
-
-    /// The park's genesis.
-    #[must_use]
-    pub fn genesis(&self) -> &Genesis {
-        self.recording.genesis()
     }
 
     /// Leaves of the honest export.

@@ -111,14 +111,6 @@ pub struct LoadFigures {
     pub etcd_per_second: Option<u64>,
 }
 
-/// Starts a park in `folder`, runs the clients, and stops it.
-///
-/// # Errors
-/// If the park does not start or an event is rejected.
-pub fn load(folder: &Path, settings: &LoadSettings) -> anyhow::Result<LoadFigures> {
-    Ok(measure(folder, settings)?.figures)
-}
-
 /// The figures of a load test, with the CPU time that an event costs.
 #[derive(Serialize)]
 pub(crate) struct Measured {

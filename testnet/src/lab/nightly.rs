@@ -15,9 +15,6 @@ use crate::lab::doctor::SplitMix64;
 
 pub use outcome::DayOutcome;
 
-#[doc(hidden)]
-pub use crate::lab::compat::nightly::{Broken, Lived, Nights};
-
 /// Random auctions compared with the reference each day, in addition to the park's own.
 const AUCTIONS_A_DAY: usize = 20;
 

@@ -1,4 +1,4 @@
-//! Today's rules are the main path: older rules and deprecated items stay in their own modules.
+//! Today's rules are the main path: older rules stay in their own modules.
 
 use super::{Source, none, program, root, sources};
 
@@ -18,24 +18,6 @@ fn rule_set_for_an_interval_is_looked_up_only_through_rules_at() {
         "use State::rules_at",
         others.flat_map(|it| it.find(asks)).collect(),
     );
-}
-
-#[test]
-fn deprecated_items_are_in_compat_modules_that_current_code_does_not_use() {
-    let sources = sources(&root());
-    let mut deprecated = Vec::new();
-    let mut imports = Vec::new();
-    let folders = [PRODUCT, &["testnet/"]].concat();
-    for source in program(&sources, &folders).filter(|it| !is_in(it, "compat")) {
-        // A deprecated field cannot leave its struct.
-        if source.path != "node/app/pages/src/saved.rs" {
-            deprecated.extend(source.find(|line| line.starts_with("#[deprecated")));
-        }
-        imports
-            .extend(source.find(|line| line.contains("compat::") && !line.starts_with("pub use ")));
-    }
-    none("move this to a module named compat", deprecated);
-    none("current code does not use compat", imports);
 }
 
 #[test]

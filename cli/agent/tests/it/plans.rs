@@ -244,7 +244,7 @@ fn drained_reserve_is_refilled_at_once_at_the_peak_price_even_by_the_timer() {
         let mut situation = Situation::new(&load, &prices, WattHours(0));
         situation.time_most = time_most;
         let setpoint = Plan::make(&site, &situation).unwrap().steps[0].setpoint;
-        let watts = site.planned_power(&setpoint, WattHours(0), 20_000);
+        let watts = site.power_over(0.25, &setpoint, WattHours(0), 20_000);
         assert_eq!(watts, i64::from(site.battery.power_watts), "{time_most:?}");
     }
 }

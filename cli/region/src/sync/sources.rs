@@ -92,8 +92,7 @@ impl Poll<'_> {
 
     fn witness(&self, url: &str, ca: Option<Trust>) -> Fallible<String> {
         let Options { timeout, proxy, .. } = self.options;
-        let client =
-            WitnessClient::with_proxy(url, *timeout, &ca.unwrap_or_default(), proxy.as_ref())?;
+        let client = WitnessClient::new(url, *timeout, &ca.unwrap_or_default(), proxy.as_ref())?;
         Ok(client
             .checkpoint(self.origin)?
             .ok_or_else(|| tr!("the witness has no checkpoint of this park"))?)

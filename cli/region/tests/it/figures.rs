@@ -180,7 +180,13 @@ fn assert_equals_carbon_reports(park: &Park, district: &District) {
         let totals = &json!(green)["park"];
 
         let mut used = Use::default();
-        let uses = GreenUse::read(&export, first, last).unwrap();
+        let uses = GreenUse::of(
+            &wattle_analysis::opening::Opening::read(&export).unwrap(),
+            None,
+            first,
+            last,
+        )
+        .unwrap();
         uses.rows().for_each(|row| used += row.2);
         let mut carbon = Carbon::new(basis(), &uses, None, None).unwrap();
         carbon.add_accounts(&opening, Some(ledger)).unwrap();

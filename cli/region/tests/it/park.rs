@@ -92,7 +92,7 @@ impl Park {
             tariffs: vec![(tariff, Tariff::uniform(Price(800_000)))],
             factor: factor(500_000),
         };
-        let genesis = Genesis::sign_with_rules(&body, rules, &key(seed, REGISTRAR)).unwrap();
+        let genesis = Genesis::sign(&body, rules, None, &key(seed, REGISTRAR)).unwrap();
         let node = Node::new(NodeId(1), [4, 5, 6].map(|at| key(seed, REGISTRAR + at)));
         let mut driver = Driver::from_genesis(&genesis, node);
         driver.now = START.minus(2).start();

@@ -212,8 +212,7 @@ mod tests {
             warnings(&[row(0, Some(Tariff::uniform(price)), None)], 400),
             0
         );
-        #[allow(deprecated)]
-        let formula = Tariff::shanghai_two_part(price).unwrap();
+        let formula = wattle_testkit::shanghai::two_part(price);
         assert_eq!(warnings(&[row(0, Some(formula), None)], 0), 1);
         assert!(!is_2023_formula(
             &wattle_defaults::park::tariff().workdays()

@@ -456,7 +456,7 @@ fn check_draft(
 fn sign(body: &GenesisBody, rules: &[RuleSet], registrar: &SigningKey) -> Result<Genesis, Failure> {
     let moves_in = rules.len() == defaults::RULES.len() && rules.contains(&RuleSet::Leases);
     let billing = moves_in.then(defaults::founding_billing);
-    Genesis::sign_with_billing(body, rules, billing.as_ref(), registrar).map_err(|error| {
+    Genesis::sign(body, rules, billing.as_ref(), registrar).map_err(|error| {
         let next = tr!("correct the node records or the settings. No park was created");
         let failure = Failure::of(Exit::Usage, &error, &next);
         match error {

@@ -179,7 +179,7 @@ fn prices(
         ends: args.times.as_ref().map(|times| times == "end"),
         column: args.column.as_deref(),
     };
-    let table = wattle_files::prices_as(&bytes, options, &meter_file::options(&args.words)?)
+    let table = wattle_files::prices(&bytes, options, &meter_file::options(&args.words)?)
         .map_err(|error| Failure::of(Exit::Usage, &error, tr!("correct the table")))?;
     meter_file::show(&table.how);
     check(&table, registry, park)?;

@@ -14,7 +14,7 @@ use wattle_market::settlement::{
     ForwardPosition, MeteredEnergy, ParkTerms, PointInput, PointSettlement, PointTerms,
 };
 use wattle_market::units::{Money, Price, WattHours};
-use wattle_market::{BuildingId, PointId, Points, PoolRule, Settlement, settle_by};
+use wattle_market::{BuildingId, PointId, Points, PoolRule, Settlement};
 
 use super::investment::Equipment;
 use super::park::{LANDLORD, Park};
@@ -341,7 +341,7 @@ fn close_month(parties: &mut [Account], utility_bill: i128) {
 }
 
 fn settle(terms: &ParkTerms, inputs: &Points<PointInput>) -> Result<Settlement, Failure> {
-    settle_by(POOL, terms, inputs).map_err(|error| {
+    wattle_market::settle(POOL, terms, inputs).map_err(|error| {
         let next = tr!("correct the file, or describe it with --as");
         Failure::of(Exit::Usage, &error, next)
     })

@@ -121,7 +121,7 @@ pub(crate) fn adopt(
     }
 
     let plan = with_records(park, &registry, &key, |records| {
-        adoption::plan_with(meters, &answers, office, records)
+        adoption::plan(meters, &answers, office, records)
     })??;
     Gate::with_key(park, &registry, consent, key)
         .with_question(tr!("Let the gateway report these meters?"))

@@ -149,8 +149,7 @@ mod tests {
             cap: Price(wattle_market::limits::PRICE_MAX),
         };
         (park.rules, park.bounds_later) = (Some(Vec::new()), Some(any));
-        #[allow(deprecated)]
-        let prices = Tariff::shanghai_two_part(Price(650_000)).unwrap();
+        let prices = wattle_testkit::shanghai::two_part(Price(650_000));
         let cap = prices.price_max().unwrap();
         park.tariffs.push(RegisteredTariff {
             id: TariffId(1),

@@ -23,7 +23,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::Money;
 use wattle_office::plan::Refusal;
 use wattle_office::plan::correction::{self, Archive, Correction, CorrectionPlan, Pricing};
-use wattle_office::records::{Drafting, trial_with};
+use wattle_office::records::{Drafting, trial};
 use wattle_office::review::{Impact, Trial};
 use wattle_office::{MeterKey, Period, Records};
 use wattle_reports::account::Customer;
@@ -366,7 +366,7 @@ impl Records for NodeRecords<'_> {
         let report = |percent: u8| progress.reach(percent.into());
         let mut drafting = Drafting::default();
         drafting.progress = Some(&report);
-        Some(trial_with(
+        Some(trial(
             &ledger,
             self.park.office(self.registry),
             self.park.status.park_time_ms,

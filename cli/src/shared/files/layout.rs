@@ -46,7 +46,7 @@ pub(crate) fn read<T>(
         given.iter().filter(|word| is_sheet(word)).cloned(),
     ))?;
     let key = || match purpose {
-        BILLING_SHEET => wattle_files::sheet::chosen_layout_key(bytes, &chosen),
+        BILLING_SHEET => wattle_files::sheet::layout_key(bytes, &chosen),
         _ => wattle_files::layout_key(bytes),
     };
     let stem = folder.and_then(|folder| Some(folder.join(key()?)));

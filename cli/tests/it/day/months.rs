@@ -79,7 +79,7 @@ fn found() -> Recorder {
         first_interval: START,
         ..genesis().body().clone()
     };
-    let genesis = Genesis::sign_with_rules(&body, &founding_rules(), &key(REGISTRAR)).unwrap();
+    let genesis = Genesis::sign(&body, &founding_rules(), None, &key(REGISTRAR)).unwrap();
     let mut recorder = Recorder::new(&genesis);
     let mut actions = registrations();
     for (_, action) in &mut actions {

@@ -188,27 +188,9 @@ impl SettledIntervals {
     }
 }
 
-impl SettledPoint {
-    /// The cash of the point's forward trades.
-    pub fn forward_cash(&self) -> Money {
-        let forward = self
-            .postings
-            .iter()
-            .find(|(kind, _)| *kind == PostingKind::Forward);
-        forward.map_or(Money::ZERO, |(_, amount)| *amount)
-    }
-}
+impl SettledPoint {}
 
 impl SettledInterval {
-    /// Each contract delivery once.
-    pub fn deliveries(&self) -> Vec<SupplyDelivery> {
-        self.supplied
-            .iter()
-            .flat_map(|(point, all)| all.iter().filter(move |one| one.plant == *point))
-            .copied()
-            .collect()
-    }
-
     /// Describes each difference between these leaves and a recomputed settlement.
     pub fn differences(&self, settlement: &Settlement) -> Vec<String> {
         let mut found = Vec::new();

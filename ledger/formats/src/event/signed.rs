@@ -90,18 +90,6 @@ impl SignedEvent {
     }
 }
 
-/// The message for an external signer, such as a browser. The event is its last [`body_len`] bytes,
-/// followed by the signature.
-pub fn message_to_sign(park: &Hash, body: &EventBody) -> Vec<u8> {
-    message(park, &codec::encode(body))
-}
-
-/// The length of the event body within a [`message_to_sign`].
-pub fn body_len(message: &[u8]) -> usize {
-    let park = std::mem::size_of::<Hash>();
-    message.len().saturating_sub(EVENT_DOMAIN.len() + park)
-}
-
 pub(crate) fn decode(bytes: &[u8]) -> Result<(EventBody, Signature), Rejection> {
     if bytes.len() > EVENT_BYTES_MAX {
         return Err(Rejection::EventTooLarge);

@@ -2,7 +2,7 @@
 
 mod blocks;
 
-pub use blocks::{RangeReader, compress_blocks, read_range};
+pub use blocks::{RangeReader, compress_blocks};
 
 use std::io::{self, Read as _, Write as _};
 

@@ -10,9 +10,6 @@ use std::sync::Arc;
 
 use super::{PublicKey, Signature, SignatureError};
 
-#[doc(hidden)]
-pub use crate::compat::keys_judge::{Judge, Recall};
-
 /// A cache of verification results, shared by the nodes of one process.
 pub trait SharedVerifications: fmt::Debug + Send + Sync {
     /// The result of [`PublicKey::verify`] for exactly these bytes, computed or cached.

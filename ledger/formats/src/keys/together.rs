@@ -21,9 +21,6 @@ use sha2::{Digest, Sha512};
 
 use super::{DecodedKey, Signature};
 
-#[doc(hidden)]
-pub use crate::compat::keys_together::hold;
-
 /// One signature to be checked with others.
 #[derive(Debug, Clone, Copy)]
 pub struct Check<'a> {

@@ -73,14 +73,6 @@ impl Cosignature {
     ///
     /// # Errors
     /// [`CosignatureError::Time`] and [`CosignatureError::Signature`].
-    pub fn verify(&self, checkpoint_text: &str, key: &PublicKey) -> Result<(), CosignatureError> {
-        self.verify_by(&SignatureVerifier::default(), checkpoint_text, key)
-    }
-
-    /// Like [`verify`](Self::verify), with the given signature verifier.
-    ///
-    /// # Errors
-    /// As [`verify`](Self::verify).
     pub fn verify_by(
         &self,
         verifier: &SignatureVerifier,
@@ -160,7 +152,10 @@ mod tests {
         let line = cosign().to_note_signature(golden::COSIGNER, &key).unwrap();
         assert!(golden::NOTE.ends_with(&format!("\n{line}\n")));
         assert_eq!(Cosignature::from_blob(line.blob()), Ok(cosign()));
-        assert_eq!(cosign().verify(golden::CHECKPOINT, &key), Ok(()));
+        assert_eq!(
+            cosign().verify_by(&Default::default(), golden::CHECKPOINT, &key),
+            Ok(())
+        );
         assert_eq!(
             cosign().to_note_signature("a b", &key),
             Err(NameError::Character)
@@ -175,11 +170,20 @@ mod tests {
             time: golden::TIME + 1,
             ..cosign()
         };
-        assert_eq!(later.verify(golden::CHECKPOINT, &key), refused);
+        assert_eq!(
+            later.verify_by(&Default::default(), golden::CHECKPOINT, &key),
+            refused
+        );
         let text = golden::CHECKPOINT.replace("\n3\n", "\n4\n");
-        assert_eq!(cosign().verify(&text, &key), refused);
+        assert_eq!(
+            cosign().verify_by(&Default::default(), &text, &key),
+            refused
+        );
         let other = golden::log_key().public();
-        assert_eq!(cosign().verify(golden::CHECKPOINT, &other), refused);
+        assert_eq!(
+            cosign().verify_by(&Default::default(), golden::CHECKPOINT, &other),
+            refused
+        );
     }
 
     #[test]
@@ -189,7 +193,11 @@ mod tests {
             time: golden::TIME,
             signature: log.sign(golden::CHECKPOINT.as_bytes()),
         };
-        assert!(plain.verify(golden::CHECKPOINT, &log.public()).is_err());
+        assert!(
+            plain
+                .verify_by(&Default::default(), golden::CHECKPOINT, &log.public())
+                .is_err()
+        );
         let cosigned = cosign().signature;
         let key = golden::cosigner_key().public();
         assert!(
@@ -206,7 +214,10 @@ mod tests {
         assert_eq!(Cosignature::sign("", time, &key), Err(refused));
         let signature = key.sign(&message("", time));
         let forced = Cosignature { time, signature };
-        assert_eq!(forced.verify("", &key.public()), Err(refused));
+        assert_eq!(
+            forced.verify_by(&Default::default(), "", &key.public()),
+            Err(refused)
+        );
         assert_eq!(Cosignature::from_blob(&forced.blob()), Err(refused));
         assert!(Cosignature::sign("", MAX_TIME, &key).is_ok());
     }

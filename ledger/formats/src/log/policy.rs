@@ -255,11 +255,6 @@ impl Policy {
         &self.witnesses
     }
 
-    /// The groups, each after its members.
-    pub fn groups(&self) -> &[PolicyGroup] {
-        &self.groups
-    }
-
     /// The witness or group that must have cosigned, or `None` where no cosignature is asked for.
     pub fn quorum(&self) -> Option<&str> {
         self.quorum.as_deref()

@@ -19,9 +19,6 @@ use bincode::{Decode, Encode};
 use super::MAX_LEAF_BYTES;
 use crate::hash::Hash;
 
-#[doc(hidden)]
-pub use crate::compat::log_tiles::beginning;
-
 /// Hashes in a full tile, and leaves in a full bundle.
 pub const TILE_WIDTH: u16 = 256;
 

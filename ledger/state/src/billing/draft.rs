@@ -146,11 +146,6 @@ impl Rehearsal {
         &self.0
     }
 
-    /// Drafts all unclosed months.
-    pub fn draft(self) -> Draft {
-        self.draft_through(LocalMonth(u32::MAX))
-    }
-
     /// Drafts the unclosed months up to and including one.
     pub fn draft_through(mut self, month: LocalMonth) -> Draft {
         let state = self.0.state_mut();

@@ -26,11 +26,6 @@ impl Browsers {
         self.notes.iter().map(|(_, note)| note)
     }
 
-    /// The sum of a participant's unconfirmed deposits.
-    pub fn unconfirmed(&self, participant: ParticipantId) -> Money {
-        sum(self.deposits_of(participant))
-    }
-
     /// The amount that a payout must leave in an account: its own unconfirmed credits, plus any
     /// unconfirmed credits that trades could have transferred to it.
     pub fn withheld(&self, participant: ParticipantId) -> Money {

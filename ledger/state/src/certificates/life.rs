@@ -22,9 +22,6 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 
-#[doc(hidden)]
-pub use crate::compat::certificates_life::{CertificateCourse, Life};
-
 /// The progress of certificate release and expiry: a single row, created at activation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct CertificateProgress {

@@ -84,11 +84,6 @@ impl OwnHead {
         Ok(OwnHead(checkpoint))
     }
 
-    /// Size and root.
-    pub fn checkpoint(&self) -> &Checkpoint {
-        &self.0
-    }
-
     /// Replays the log up to this head, which ends with a seal. `open` holds the partial tiles, and
     /// `read` returns a full tile, or `None` if it is missing.
     ///

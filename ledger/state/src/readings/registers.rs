@@ -19,9 +19,6 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
-#[doc(hidden)]
-pub use crate::compat::readings_registers::OfMeter;
-
 /// The boundary between two segments, during an interval or at its start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct Break {

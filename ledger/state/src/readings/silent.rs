@@ -6,9 +6,6 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::point::PointId;
 
-#[doc(hidden)]
-pub use crate::compat::readings_silent::Silent;
-
 /// A periodically read meter is overdue after this many intervals.
 const PERIODIC_GRACE: u64 = 45 * DeliveryInterval::PER_DAY;
 

@@ -161,13 +161,6 @@ impl Members {
         shall_be || self.standing(node).is_some()
     }
 
-    /// Whether a key belongs to a node that is a member, or is due to become one.
-    pub fn is_key_in_force(&self, key: &PublicKey) -> bool {
-        self.records()
-            .filter(|record| self.is_in(record.id))
-            .any(|record| record.keys().iter().any(|(_, own)| own == key))
-    }
-
     /// The changes toward the desired membership that are allowed now. Removals come first, so that
     /// a dead node is gone before it is replaced, then new or demoted learners, then promotions.
     pub fn steps(&self) -> Vec<MemberChange> {

@@ -189,11 +189,6 @@ impl<K: Ord + Copy, V> ByInterval<K, V> {
         let intervals = self.intervals.values();
         intervals.map(|of_interval| of_interval.rows.len()).sum()
     }
-
-    /// Whether there is no row.
-    pub fn is_empty(&self) -> bool {
-        self.intervals.is_empty()
-    }
 }
 
 impl<K, V> Rows for ByInterval<K, V>
@@ -332,7 +327,6 @@ mod tests {
                     }
                 }
                 prop_assert_eq!(rows.len(), table.len());
-                prop_assert_eq!(rows.is_empty(), table.is_empty());
             }
             let all: Vec<(Key, i64)> = rows.iter().map(|(key, value)| (key, *value)).collect();
             let plainly = table.iter().map(|(key, value)| (*key, *value));

@@ -19,9 +19,6 @@ use std::ops::{Bound, ControlFlow, Range, RangeBounds};
 use wattle_formats::codec;
 use wattle_ordered::Map;
 
-#[doc(hidden)]
-pub use crate::compat::rows_groups::{Owned, Place};
-
 /// The key of a group: its owner and its number.
 type GroupKey<K> = (<K as GroupedKey>::Owner, u64);
 
@@ -240,17 +237,6 @@ impl<K: GroupedKey, V> Groups<K, V> {
                 .iter()
                 .flat_map(move |group| rows_within(*owner, group, range))
         })
-    }
-
-    /// The total number of rows in all groups.
-    pub fn len(&self) -> usize {
-        let groups = self.owners.values().flatten();
-        groups.map(|group| group.members.count()).sum()
-    }
-
-    /// Whether there is no row.
-    pub fn is_empty(&self) -> bool {
-        self.owners.is_empty()
     }
 }
 

@@ -5,7 +5,7 @@ use crate::billing::PoolBound;
 use wattle_formats::derived::Run;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::points::Points;
-use wattle_market::settlement::supply::{Supply, SupplyDelivery, deliveries_under, settle_within};
+use wattle_market::settlement::supply::{Supply, SupplyDelivery, deliveries, settle_supplied};
 use wattle_market::settlement::{
     EstimateLimits, ParkTerms, PointInput, PoolRule, Settlement, SettlementError,
 };
@@ -85,7 +85,7 @@ impl RunRules {
     }
 
     fn deliveries(&self, park: &ParkTerms, inputs: &Points<PointInput>) -> Vec<SupplyDelivery> {
-        deliveries_under(self.pool, &self.limits.solar, park, inputs, &self.supplies)
+        deliveries(self.pool, &self.limits.solar, park, inputs, &self.supplies)
     }
 
     fn settle_after(
@@ -98,7 +98,7 @@ impl RunRules {
         limits.pool_max = self
             .pool_bound
             .map(|bound| bound.pool_max(inputs, deliveries));
-        settle_within(self.pool, park, inputs, deliveries, &limits)
+        settle_supplied(self.pool, park, inputs, deliveries, &limits)
     }
 }
 

@@ -101,11 +101,6 @@ impl Restoring {
         }
     }
 
-    /// The snapshot's header, once it is parsed.
-    pub fn head(&self) -> Option<&SnapshotHead> {
-        self.head.as_ref()
-    }
-
     /// The root of the rows loaded so far, or `None` before the header is parsed.
     pub fn root(&mut self) -> Option<Hash> {
         self.begun.as_mut().map(|(_, state)| state.root())

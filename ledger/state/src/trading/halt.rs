@@ -29,7 +29,6 @@ impl Halts {
     pub fn rows(&self) -> &Table<DeliveryInterval, Option<DeliveryInterval>> {
         &self.rows
     }
-
     /// Whether the market is halted for an interval.
     pub fn is_halted(&self, interval: DeliveryInterval) -> bool {
         let mut begun = self.rows.range(..=interval);

@@ -192,17 +192,6 @@ impl Reference {
         events.push(Event::Cancelled { id, quantity });
     }
 
-    /// Cancels an account's orders in the order of their IDs.
-    pub fn cancel_all(&mut self, account: u32, events: &mut Vec<Event>) {
-        let all = self.orders(Side::Buy).chain(self.orders(Side::Sell));
-        let own = all.filter(|order| order.account == account);
-        let mut ids: Vec<u32> = own.map(|order| order.id).collect();
-        ids.sort();
-        for id in ids {
-            self.cancel(id, events);
-        }
-    }
-
     fn check_change(
         &self,
         id: u32,

@@ -40,7 +40,7 @@ fn settled() -> Settlement {
         },
     };
     let points = [(PointId(1), input(4_000, 0)), (PointId(2), input(0, 6_000))];
-    settlement::settle(&park, &points.into()).unwrap()
+    settlement::settle(wattle_market::PoolRule::Limits, &park, &points.into()).unwrap()
 }
 
 fn owner(point: PointId) -> ParticipantId {

@@ -14,7 +14,7 @@ fn predicted_refusal(book: &Book, action: Action) -> Option<Refusal> {
     match action {
         Action::Submit(order) => book.judge(&order).err(),
         Action::Change(id, price, quantity) => book.judge_change(id, price, quantity).err(),
-        Action::Cancel(_) | Action::CancelAll(_) | Action::Replace(..) => None,
+        Action::Cancel(_) | Action::Replace(..) => None,
     }
 }
 

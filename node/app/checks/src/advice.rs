@@ -1,8 +1,6 @@
 //! Compares a limit with the grid. Buyers pay wheeling on top of the trade price, so what counts
 //! for them is the delivered price.
 
-mod compat;
-
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::event::OrderItem;
@@ -13,9 +11,6 @@ use wattle_market::units::Price;
 use wattle_words::shown::unit_price;
 
 use crate::price::grid_price;
-
-#[allow(deprecated)]
-pub use compat::suggested_limit;
 
 /// A limit that compares badly with the grid: the order's price, then the grid's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -31,11 +31,6 @@ pub fn is_available(state: &State) -> bool {
     state.rules_at(state.clock().next_settlement).is_billing()
 }
 
-/// Calculates the draft. This costs about one final settlement per unclosed month.
-pub fn calculate(state: &State, log: Extent) -> Draft {
-    review(state, &state.clone().into_draft(), log)
-}
-
 /// Checks a draft of `state`, and converts it to the API's form.
 pub fn review(state: &State, draft: &wattle_state::billing::Draft, log: Extent) -> Draft {
     let positions = draft.positions.iter().map(|(&participant, &position)| {

@@ -4,7 +4,6 @@
 //! - `node`: problems in one node's status and registry, each with its remedy
 //! - `fault`: the description and remedy of each fault that the nodes list
 //! - `membership`: what the park's voters and learners need next
-//! - `time`: clock steps, and ledger time that is on hold or ahead
 //! - `order`: orders that the ledger would reject, or that look like typing errors
 //! - `advice`: how a limit compares with the grid's prices
 //! - `price`: what energy costs at a point and in the pool, and what an order can cost at most
@@ -20,7 +19,6 @@
 
 pub mod advice;
 pub mod billing;
-mod compat;
 #[cfg(feature = "draft")]
 pub mod draft;
 #[cfg(feature = "draft")]
@@ -35,10 +33,6 @@ pub mod price_change;
 mod problem;
 #[cfg(feature = "draft")]
 pub mod reconciliation;
-pub mod time;
-
-#[doc(hidden)]
-pub use crate::compat::root::speaks_here;
 
 /// Enables translation of this package's messages.
 pub fn enable_translation() {

@@ -9,9 +9,6 @@ use crate::fault::{describe, detect, reduce};
 use crate::participant::ParticipantLabel;
 pub use crate::problem::Problem;
 
-#[doc(hidden)]
-pub use crate::compat::node::nothing_seals;
-
 /// Less free disk space than this is reported as a fault. A node stops when its disk is full.
 pub const FREE_BYTES_MIN: u64 = 1024 * 1024 * 1024;
 /// A certificate that expires in fewer days should be renewed.
@@ -36,11 +33,6 @@ pub fn days_until(ends: Timestamp, now: Timestamp) -> i64 {
     ends.saturating_sub(now).div_euclid(DAY_MS)
 }
 
-/// The node is running on an outdated copy of its own votes and signatures.
-pub fn memory(status: &Status) -> Option<Problem> {
-    detected(status, FaultCode::DataLost)
-}
-
 /// The leader contradicts entries that the node has committed.
 pub fn contradiction(status: &Status) -> Option<Problem> {
     detected(status, FaultCode::LedgerContradicted)
@@ -57,22 +49,6 @@ pub fn divergence(what: String) -> Problem {
     )
 }
 
-/// The disk is nearly full.
-pub fn disk(status: &Status) -> Option<Problem> {
-    detect::disk(status).as_ref().map(describe)
-}
-
-/// The API's TLS certificate expires soon.
-pub fn certificate(status: &Status, days: i64) -> Option<Problem> {
-    detect::certificate(status, days).as_ref().map(describe)
-}
-
-/// One problem for each peer that the node cannot reach.
-pub fn connections(status: &Status) -> impl Iterator<Item = Problem> {
-    let missing = status.unreached.iter();
-    missing.map(|it| describe(&detect::unreachable(it.node)))
-}
-
 /// The node knows of no leader.
 pub fn leader(status: &Status) -> Option<Problem> {
     detected(status, FaultCode::NoLeader)
@@ -81,22 +57,6 @@ pub fn leader(status: &Status) -> Option<Problem> {
 /// Sealing has stalled.
 pub fn sealing(status: &Status) -> Option<Problem> {
     detected(status, FaultCode::SealingStalled)
-}
-
-/// The market is halted.
-pub fn market(registry: &Registry) -> Option<Problem> {
-    detect::market(registry).as_ref().map(describe)
-}
-
-/// A tariff depends on holidays, but the calendar is missing for this year or, from December on,
-/// for the next.
-pub fn calendar(status: &Status, registry: &Registry) -> Option<Problem> {
-    detect::calendar(status, registry).as_ref().map(describe)
-}
-
-/// Spot prices are overdue, and bills are waiting for them.
-pub fn market_prices(status: &Status, registry: &Registry) -> Option<Problem> {
-    detect::spot_prices(status, registry).as_ref().map(describe)
 }
 
 /// One of the node's own faults that does not depend on real time.

@@ -18,9 +18,6 @@ use wattle_words::{moment, shown};
 
 use crate::price::worst_case;
 
-#[doc(hidden)]
-pub use crate::compat::order::{Now, Refused, possible, too_dear};
-
 /// A limit above this multiple of the grid price was probably entered in the wrong unit.
 const GRID_PRICE_MULTIPLE_MAX: i64 = 3;
 
@@ -312,15 +309,6 @@ fn check_rating(
         _ => tr!("reduce the quantity"),
     };
     Err(refused(Rejection::ExceedsCapacity, what, next))
-}
-
-/// A warning if an offer's limit is so far above the grid price that it is unlikely to sell.
-pub fn unsaleable(limit: Price, grid: Option<Price>) -> Option<String> {
-    let text = high_limit_warning(limit, grid)?;
-    Some(tr!(
-        "{}, so the offer is unlikely to sell. Prices are in CNY/kWh",
-        text
-    ))
 }
 
 /// A warning if a limit is far above the grid price.

@@ -7,9 +7,6 @@ use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::registration::ParticipantId;
 
-#[doc(hidden)]
-pub use crate::compat::participant::Whose;
-
 /// A participant's name and ID, which are displayed together to avoid ambiguity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct ParticipantLabel {

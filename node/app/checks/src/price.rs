@@ -1,6 +1,5 @@
 //! The price schedule, looked up by point and by order.
 
-mod compat;
 mod forecast;
 mod ratings;
 
@@ -13,13 +12,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price};
 
-#[allow(deprecated)]
-pub use compat::{cover_prices, expected_pool_price, pool_forecast};
 pub use forecast::{ExpectedPrice, PoolHistory, PriceSource};
 pub use ratings::{pool_buyers_watts, stored_energy_forecast};
-
-#[doc(hidden)]
-pub use crate::compat::price::dearest_grid_price;
 
 /// A point's retail price in an interval.
 pub fn grid_price(

@@ -16,8 +16,6 @@ use wattle_market::limits::PRICE_MAX;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
 use wattle_market::units::Price;
-use wattle_words::document::Document;
-use wattle_words::table::Table;
 use wattle_words::{moment, shown};
 
 /// The prices that one action sets.
@@ -184,28 +182,6 @@ impl PriceChange {
             value_text(row.new),
             row.label
         ))
-    }
-
-    /// Lays out the effective date and the old and new prices.
-    pub fn document(&self, offset: i16) -> Document {
-        let time = |at| moment::plain_text(at, offset);
-        let mut document = Document::new(tr!("Effective from {}", time(self.effective)));
-        let mut table = Table::new(&[&tr!("price"), &tr!(">old"), &tr!(">new"), ""]);
-        for row in &self.prices {
-            let mark = if row.implausible { "!" } else { "" }.to_owned();
-            table.row([
-                row.label.clone(),
-                value_text(row.old),
-                value_text(row.new),
-                mark,
-            ]);
-        }
-        document.table(table);
-        document.notes(
-            self.until
-                .map(|at| tr!("The version that starts at {} is not replaced.", time(at))),
-        );
-        document
     }
 
     fn average(

@@ -25,16 +25,12 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod browser;
-mod compat;
 pub mod days;
 pub mod hours;
 pub mod park;
 pub mod province;
 pub mod published;
 pub mod start;
-
-#[doc(hidden)]
-pub use crate::compat::root::speaks_here;
 
 /// Lets this package's messages be translated.
 pub fn enable_translation() {

@@ -12,9 +12,6 @@ use wattle_market::units::{Money, Price};
 
 use crate::published::{self, PublishedTariff};
 
-#[doc(hidden)]
-pub use crate::compat::park::Offices;
-
 /// The default rule sets, in activation order. Each may depend on those before it.
 pub const RULES: &[RuleSet] = &[
     RuleSet::FinalRuns,

@@ -359,12 +359,10 @@ mod tests {
     }
 
     #[test]
-    #[allow(deprecated)]
     fn default_tariff_and_legacy_table_file_match_the_released_shanghai_tariff() {
         let moved = Price(576_289);
         let fixed = Price(57_849);
-        let parts = wattle_market::tariff::PriceParts { moved, fixed };
-        let released = CalendarTariff::shanghai_2026(parts).unwrap();
+        let released = wattle_testkit::shanghai::of_2026(moved, fixed);
         assert_eq!(crate::park::tariff().prices, released);
         let own = tariff("own/10kV", Some(OLD_FILE)).unwrap();
         assert_eq!((own.prices, own.is_class_assumed), (released, true));

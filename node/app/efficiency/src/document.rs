@@ -19,27 +19,16 @@ use crate::savings::{SavingsEstimate, SavingsStatus};
 type ChartRenderer = fn(&mut Document, &Chart);
 
 impl SiteReport {
-    /// Lays out the report in the current language, with the command that starts a test.
+    /// Lays out the report in the current language. `offer` says how the reader starts a test.
     pub fn document(&self, command: &str) -> Document {
         let offer = Block::Command(command.to_owned());
-        self.report
-            .document_with_evidence(&self.evidence, Some(offer), draw)
+        self.report.document(&self.evidence, Some(offer), draw)
     }
 }
 
 impl EfficiencyReport {
-    /// Lays out the report in the current language.
-    pub fn document(&self) -> Document {
-        self.document_with(draw)
-    }
-
-    /// Lays out the report with another renderer for its charts.
-    pub fn document_with(&self, renderer: ChartRenderer) -> Document {
-        self.document_with_evidence(&Evidence::default(), None, renderer)
-    }
-
-    /// Also lays out the holiday gap and the tests. `offer` says how the reader starts a test.
-    pub fn document_with_evidence(
+    /// Lays out the report in the current language. `offer` says how the reader starts a test.
+    pub fn document(
         &self,
         evidence: &Evidence,
         offer: Option<Block>,

@@ -25,7 +25,6 @@
 pub mod alerts;
 pub mod baseline;
 pub mod chart;
-mod compat;
 pub mod date;
 pub mod day;
 pub mod demand;
@@ -42,9 +41,6 @@ pub mod savings;
 pub mod solar;
 mod statistics;
 pub mod switch_off;
-
-#[doc(hidden)]
-pub use crate::compat::root::speaks_here;
 
 /// Enables translation of this package's texts.
 pub fn enable_translation() {

@@ -6,7 +6,7 @@ use tr::tr;
 
 use crate::clock::DAY;
 use crate::error::{FileError, Reason, truncate_value};
-use crate::list::{ListRow, list_as};
+use crate::list::{ListRow, list};
 use crate::number::{self, Evidence};
 use crate::options::{DecimalSign, ReadOptions};
 use crate::{stamp, weather, words};
@@ -62,7 +62,7 @@ pub fn daily(
     options: &ReadOptions,
     utc_offset_minutes: i16,
 ) -> Result<DailyTable, FileError> {
-    let rows = list_as(bytes, options)?;
+    let rows = list(bytes, options)?;
     let stated = weather::stated_offset(&rows);
     let date = |row: &ListRow| {
         let cells = row.cells.iter().take(3).enumerate();

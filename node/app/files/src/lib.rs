@@ -11,7 +11,7 @@
 //!   [`MeterFile::check`] before signing it.
 //! * [`MeterFile::join`] adds the readings of another file, by meter and period.
 //! * [`FileDays`] and [`with_estimates`] turn those into whole days for a simulation.
-//! * [`prices_as`] and [`weather()`] return one value per interval.
+//! * [`prices`] and [`weather()`] return one value per interval.
 //! * [`daily()`] returns temperature, production, holidays and consumption by date.
 //! * [`records()`] returns named fields, and [`list()`] raw cells.
 //! * [`sheet`] reads a landlord's billing sheet, and a [`Grid`] shows how any table is read.
@@ -26,7 +26,6 @@
 mod answer;
 mod bank;
 mod clock;
-mod compat;
 mod curve;
 mod daily;
 mod day_columns;
@@ -89,21 +88,18 @@ pub use flag::{Flag, FlagKind};
 pub use grid::{Grid, GridColumn};
 pub use header_key::{layout_key, sheets_key};
 pub use join::Overlap;
-pub use list::{ListRow, list, list_as};
+pub use list::{ListRow, list};
 pub use multiplier::ratio_text;
 pub use options::{
     DateOrder, DecimalSign, DuplicatePolicy, Placement, ReadOptions, Side, Stamps, Unit,
     UnknownWord, ValueKind, WORDS, Zone,
 };
-pub use prices::{PriceError, PriceOptions, PriceTable, prices, prices_as};
+pub use prices::{PriceError, PriceOptions, PriceTable, prices};
 pub use reader::{has_open_quantity, read};
 pub use records::{Field, Records, is_credit_mark, local_time, records};
 pub use series::{BillingRead, Readings, Series, Total, Totals, Values};
 pub use weather::{WeatherError, WeatherTable, weather, weather_table};
 pub use words::meter_kind;
-
-#[doc(hidden)]
-pub use crate::compat::root::{Place, Repeated};
 
 /// Enables translation of this package's messages.
 pub fn set_translator(translator: impl tr::Translator + 'static) {

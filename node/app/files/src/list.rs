@@ -27,22 +27,15 @@ impl ListRow {
 /// Reads the rows of a text with separators, or of the first visible sheet that has any.
 ///
 /// ```
-/// let rows = wattle_files::list("name;key\nHalle 1; ab12\n".as_bytes())?;
+/// let text = "name;key\nHalle 1; ab12\n";
+/// let rows = wattle_files::list(text.as_bytes(), &Default::default())?;
 /// assert_eq!(rows[1].cells, ["Halle 1", "ab12"]);
 /// # Ok::<(), wattle_files::FileError>(())
 /// ```
 ///
 /// # Errors
 /// [`FileError`], including for a file without rows.
-pub fn list(bytes: &[u8]) -> Result<Vec<ListRow>, FileError> {
-    list_as(bytes, &ReadOptions::default())
-}
-
-/// The same, with the encoding or sheet given in `options`.
-///
-/// # Errors
-/// As [`list`].
-pub fn list_as(bytes: &[u8], options: &ReadOptions) -> Result<Vec<ListRow>, FileError> {
+pub fn list(bytes: &[u8], options: &ReadOptions) -> Result<Vec<ListRow>, FileError> {
     open(bytes, options)?.read(options, &mut |_| Ok(false), |table, _| {
         let rows = rows(table)?;
         match rows
@@ -90,7 +83,7 @@ mod tests {
     #[test]
     fn list_cells_are_returned_as_text_without_number_conversion() {
         let text = "\u{feff}租户,key\r\n\r\n\"钢厂, 一期\", 007 \r\n";
-        let rows = list(text.as_bytes()).unwrap();
+        let rows = list(text.as_bytes(), &Default::default()).unwrap();
         assert_eq!(rows.len(), 2);
         assert_eq!((rows[1].line, &rows[1].cells[0][..]), (3, "钢厂, 一期"));
         assert_eq!(rows[1].cells[1], "007", "a number is no number here");
@@ -98,8 +91,10 @@ mod tests {
 
     #[test]
     fn a_file_that_is_not_a_table_is_rejected() {
-        assert!(list(b"").is_err());
-        let error = list(b"%PDF-1.7").unwrap_err().to_string();
+        assert!(list(b"", &Default::default()).is_err());
+        let error = list(b"%PDF-1.7", &Default::default())
+            .unwrap_err()
+            .to_string();
         assert!(error.contains("a PDF"), "{error}");
     }
 }

@@ -258,12 +258,6 @@ impl Zone {
         }
     }
 
-    /// Its name as it was given.
-    #[must_use]
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
     pub(crate) fn time_zone(&self) -> &TimeZone {
         &self.zone
     }

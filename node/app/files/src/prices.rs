@@ -48,22 +48,14 @@ pub struct PriceTable {
 ///
 /// let text = "时间,价格(元/MWh)\n2026-10-01 00:15,412.5\n2026-10-01 00:30,-20\n";
 /// let options = PriceOptions { utc_offset_minutes: 480, ends: Some(true), ..Default::default() };
-/// let table = prices(text.as_bytes(), options)?;
+/// let table = prices(text.as_bytes(), options, &Default::default())?;
 /// assert_eq!(table.prices.values().map(|price| price.0).collect::<Vec<_>>(), [412_500, -20_000]);
 /// # Ok::<(), wattle_files::PriceError>(())
 /// ```
 ///
 /// # Errors
 /// [`PriceError`], with the line.
-pub fn prices(bytes: &[u8], options: PriceOptions<'_>) -> Result<PriceTable, PriceError> {
-    prices_as(bytes, options, &ReadOptions::default())
-}
-
-/// Like [`prices()`], with options for the sheet, unit, columns and rows.
-///
-/// # Errors
-/// [`PriceError`].
-pub fn prices_as(
+pub fn prices(
     bytes: &[u8],
     price: PriceOptions<'_>,
     options: &ReadOptions,
@@ -224,6 +216,7 @@ mod tests {
                 utc_offset_minutes,
                 ..PriceOptions::default()
             },
+            &Default::default(),
         )
     }
 
@@ -281,7 +274,7 @@ mod tests {
             ..PriceOptions::default()
         };
         assert_eq!(
-            rows(&prices(text.as_bytes(), named).unwrap()),
+            rows(&prices(text.as_bytes(), named, &Default::default()).unwrap()),
             [(0, 500_000)]
         );
     }

@@ -1,7 +1,7 @@
 //! Reads a meter file from its bytes.
 
 use crate::step::step;
-use crate::{day_columns, list, list_as, month_days, months, quantity};
+use crate::{day_columns, list, month_days, months, quantity};
 use tr::tr;
 use wattle_formats::registration::MeterKind;
 use wattle_words::language::translated;
@@ -51,7 +51,7 @@ pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileError>
     {
         return file;
     }
-    let rows = list_as(bytes, options).unwrap_or_default();
+    let rows = list(bytes, options).unwrap_or_default();
     if is_usable && !months::lists_bills(&rows) {
         return file;
     }
@@ -106,7 +106,7 @@ pub fn has_open_quantity(bytes: &[u8], options: &ReadOptions) -> bool {
             .columns
             .iter()
             .any(|(name, _)| words::is_bill_total(name));
-    !is_answered && list_as(bytes, options).is_ok_and(|rows| months::lists_only_bill_totals(&rows))
+    !is_answered && list(bytes, options).is_ok_and(|rows| months::lists_only_bill_totals(&rows))
 }
 
 fn read_dated(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileError> {

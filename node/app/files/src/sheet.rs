@@ -319,14 +319,9 @@ fn semicolon_sign(
 
 /// A short hash of a sheet's headings, by which answers about it are remembered. Digits are left
 /// out, since headings often name the month.
+/// `None` while the workbook's tab is still a question.
 #[must_use]
-pub fn layout_key(bytes: &[u8]) -> Option<String> {
-    chosen_layout_key(bytes, &ReadOptions::default())
-}
-
-/// The same for the workbook's tab that some options choose. `None` while that is a question.
-#[must_use]
-pub fn chosen_layout_key(bytes: &[u8], options: &ReadOptions) -> Option<String> {
+pub fn layout_key(bytes: &[u8], options: &ReadOptions) -> Option<String> {
     let tab = ReadOptions {
         sheet: options.sheet.clone(),
         ..ReadOptions::default()

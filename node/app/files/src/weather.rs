@@ -131,7 +131,9 @@ pub fn weather_table(bytes: &[u8], utc_offset_minutes: i16) -> Result<WeatherTab
         default_zone: Some(Zone::fixed(utc_offset_minutes)),
         ..ReadOptions::default()
     };
-    let section = list(bytes).ok().and_then(|rows| irradiance_section(&rows));
+    let section = list(bytes, &Default::default())
+        .ok()
+        .and_then(|rows| irradiance_section(&rows));
     let bytes = section.as_ref().map_or(bytes, String::as_bytes);
     let header = std::cell::Cell::new(String::new());
     let choose = |frame: &Frame, columns: &[usize]| {

@@ -1,8 +1,6 @@
 //! Prices, weather and lists, which go through the same reader as meter readings.
 
-use wattle_files::{
-    Field, PriceError, PriceOptions, ReadOptions, WeatherError, prices_as, records, weather,
-};
+use wattle_files::{Field, PriceError, PriceOptions, ReadOptions, WeatherError, records, weather};
 
 /// 2026-07-01 00:00 in Shanghai.
 const JULY: u64 = 1_980_928;
@@ -18,7 +16,7 @@ fn prices(text: &str, words: &[&str]) -> Result<Vec<(u64, i64)>, PriceError> {
         utc_offset_minutes: 480,
         ..PriceOptions::default()
     };
-    let table = prices_as(text.as_bytes(), price, &options(words))?;
+    let table = wattle_files::prices(text.as_bytes(), price, &options(words))?;
     Ok(table
         .prices
         .iter()

@@ -184,7 +184,7 @@ fn hidden_sheets_are_read_only_by_name() {
     let bytes = workbook(&[("old", &JUNE[..4]), ("new", JUNE)]);
     let bytes = edited(&bytes, "name=\"old\"", "name=\"old\" state=\"hidden\"");
     assert_eq!(total(&bytes, &[]), Ok(4_550));
-    assert_eq!(list(&bytes).unwrap().len(), JUNE.len());
+    assert_eq!(list(&bytes, &Default::default()).unwrap().len(), JUNE.len());
     assert_eq!(total(&bytes, &["sheet=old"]), Ok(4_250));
 }
 
@@ -290,6 +290,9 @@ fn workbook_whose_cells_exceed_the_decoded_size_limit_is_rejected() {
         workbook(&[("a", &[&far])]),
         legacy(&[&long], 4_000, &[]),
     ] {
-        assert_eq!(list(&bytes).unwrap_err().reason, Reason::DecodesTooLarge);
+        assert_eq!(
+            list(&bytes, &Default::default()).unwrap_err().reason,
+            Reason::DecodesTooLarge
+        );
     }
 }

@@ -14,9 +14,6 @@ use wattle_words::moment::of_month;
 
 use crate::{Park, Records};
 
-#[doc(hidden)]
-pub use crate::compat::directory::Listed;
-
 /// One meter.
 #[derive(Debug, Clone)]
 pub struct ListedMeter {

@@ -1,7 +1,6 @@
 //! Values that the office types in. Each form lists its inputs, and asks a planner about them.
 
 mod checked;
-mod compat;
 pub mod demand;
 pub mod payment;
 pub mod read;

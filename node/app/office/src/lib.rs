@@ -27,7 +27,6 @@ pub mod billing_sheet;
 pub mod bills;
 pub mod changes;
 pub mod checklist;
-mod compat;
 pub mod directory;
 pub mod documents;
 pub mod entry;
@@ -50,9 +49,6 @@ pub mod xlsx;
 
 pub use fields::Fields;
 pub use park::{FetchedRecords, MeterKey, Park, Period, Records};
-
-#[doc(hidden)]
-pub use crate::compat::root::speaks_here;
 
 /// Enables translation of the messages of this package and of `wattle-files`.
 pub fn enable_translation() {

@@ -7,7 +7,6 @@
 pub mod adoption;
 pub mod approval;
 pub(crate) mod band_check;
-mod compat;
 pub mod contract;
 pub mod correction;
 pub mod credit;

@@ -31,9 +31,6 @@ pub use guards::check;
 use plan::Plan;
 pub use plan::{Counts, RegisterHistory};
 
-#[doc(hidden)]
-pub use crate::compat::readings::{Known, Planned};
-
 /// How far back the band registers are sought that a sheet's band energy continues.
 const PREVIOUS_READ_INTERVALS_MAX: u64 = 62 * DeliveryInterval::PER_DAY;
 

@@ -14,7 +14,7 @@ pub use notices::Notices;
 pub use registers::registers_of;
 pub use registry::{capacity, point_of, registry_of};
 pub use status::status_of;
-pub use trial::{Drafting, trial, trial_with};
+pub use trial::{Drafting, trial};
 pub(crate) use trial::{books_of, registry_after};
 
 use std::sync::Mutex;
@@ -175,7 +175,7 @@ impl Records for LedgerRecords<'_> {
         let archive = self.archive.filter(|_| !self.omits_effect);
         let impact = archive.map_or(Impact::Routine, |_| impact);
         let _turn = (impact > Impact::Routine).then(|| CALCULATION_LOCK.lock());
-        Some(trial_with(
+        Some(trial(
             self.ledger,
             self.park,
             self.ledger.state().clock().time,

@@ -69,7 +69,7 @@ pub struct Upload {
 }
 
 impl Upload {
-    /// Like [`Parsed::of`]. Readings of a month's last day close that month, once it has ended.
+    /// Parses a request, and lays its file out as a grid.
     pub fn of(
         kind: Kind,
         request: &[u8],
@@ -87,7 +87,7 @@ impl Upload {
         };
 
         Upload {
-            file: Parsed::at(kind, request, utc_offset_minutes, Some(now)),
+            file: Parsed::of(kind, request, utc_offset_minutes, Some(now)),
             grid: grid
                 .or_else(|| Grid::of_any(bytes, &options))
                 .unwrap_or_default(),
@@ -102,7 +102,7 @@ impl Upload {
         let options = options::parse(&fields);
         let key = options
             .iter()
-            .find_map(|options| sheet::chosen_layout_key(bytes, options));
+            .find_map(|options| sheet::layout_key(bytes, options));
         upload.file.layout = key.map(|key| with_sheets(key, bytes));
 
         let read = options.and_then(|mut options| {
@@ -160,12 +160,9 @@ pub fn split(request: &[u8]) -> (Fields, &[u8]) {
 }
 
 impl Parsed {
-    /// Parses a request. Workbook parsers can panic, so a node calls this in a child process.
-    pub fn of(kind: Kind, request: &[u8], utc_offset_minutes: i16) -> Parsed {
-        Parsed::at(kind, request, utc_offset_minutes, None)
-    }
-
-    fn at(kind: Kind, request: &[u8], offset: i16, now: Option<DeliveryInterval>) -> Parsed {
+    /// Parses a request. With `now`, readings of a month's last day close that month once it has
+    /// ended.
+    pub fn of(kind: Kind, request: &[u8], offset: i16, now: Option<DeliveryInterval>) -> Parsed {
         let mut parsed = Parsed::default();
         if let Err(stop) = parsed.read(kind, request, offset, now) {
             parsed = Parsed {

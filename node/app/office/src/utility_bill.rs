@@ -1,54 +1,13 @@
 //! Checks a utility bill against the park's meters.
 
 use tr::tr;
-use wattle_client::api::{BillingStatus, ClosedMonth};
-use wattle_formats::billing::UtilityBill;
-use wattle_formats::event::Action;
+use wattle_client::api::BillingStatus;
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::LocalMonth;
-use wattle_market::units::Money;
 use wattle_words::moment::of_month;
 use wattle_words::shown;
 
 use crate::Park;
-use crate::plan::utility_bill::{UtilityBillRequest, assess};
-
-#[doc(hidden)]
-pub use crate::compat::utility_bill::Checked;
-
-/// The result of the checks.
-#[derive(Debug, Default)]
-pub struct BillChecks {
-    /// Probable mistakes, which need confirmation.
-    pub doubts: Vec<String>,
-    /// Consequences that the user may not expect.
-    pub warnings: Vec<String>,
-    /// A sentence with the average price, if that is plausible.
-    pub average: Option<String>,
-    /// Whether the park exported energy, but no export credit is entered.
-    pub lacks_credit: bool,
-    /// The action that records changed items, to be signed before the bill.
-    pub items: Option<Action>,
-}
-
-/// Checks a bill. Omitted items keep their values. `None` if the ledger would reject the bill.
-pub fn check(
-    (month, bill): (LocalMonth, &UtilityBill),
-    items: [Option<Money>; 3],
-    (status, closed): (&BillingStatus, &[ClosedMonth]),
-    park: Park<'_>,
-) -> Option<BillChecks> {
-    let mut request = UtilityBillRequest::new(month, bill.clone());
-    request.items = items;
-    let assessed = assess(&request, status, closed, park)?;
-    Some(BillChecks {
-        doubts: assessed.doubts.into_iter().map(|it| it.text).collect(),
-        warnings: assessed.warnings,
-        average: assessed.average,
-        lacks_credit: assessed.lacks_credit,
-        items: assessed.changed_items,
-    })
-}
 
 /// The recorded items of a month's bill.
 pub fn items(status: &BillingStatus, month: LocalMonth) -> GridLines {

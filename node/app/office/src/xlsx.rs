@@ -74,7 +74,7 @@ mod tests {
             header: vec!["h".to_owned(); 5],
             rows: vec![row],
         };
-        let read = wattle_files::list(&workbook(&sheet).unwrap()).unwrap();
+        let read = wattle_files::list(&workbook(&sheet).unwrap(), &Default::default()).unwrap();
         assert_eq!(read[1].cells[..3], texts);
         assert_eq!(
             (&read[1].cells[3][..], &read[1].cells[4][..10]),

@@ -46,17 +46,8 @@ pub struct Preview {
     pub body: String,
 }
 
-/// Renders the page without switch-off tests.
-pub fn efficiency(page: &EfficiencyPage) -> Content {
-    render(page, page.report.document_with(draw), html! {})
-}
-
 /// Renders the page with the holiday gap, the tests, and a form that starts one.
-pub fn efficiency_with_tests(
-    page: &EfficiencyPage,
-    evidence: &Evidence,
-    next_evening: Date,
-) -> Content {
+pub fn efficiency(page: &EfficiencyPage, evidence: &Evidence, next_evening: Date) -> Content {
     let title = tr!("Start a switch-off test");
     let offer = Block::Html(html! { p { a href="#test" { (title) } } });
     let earliest = evidence
@@ -81,8 +72,7 @@ pub fn efficiency_with_tests(
     };
     render(
         page,
-        page.report
-            .document_with_evidence(evidence, Some(offer), draw),
+        page.report.document(evidence, Some(offer), draw),
         form,
     )
 }

@@ -76,13 +76,8 @@ pub struct Billing {
     pub stage: Stage,
 }
 
-/// Renders the page without billing details.
-pub fn explained(page: &Explained) -> Content {
-    with_billing(page, &Billing::default())
-}
-
 /// Renders the page.
-pub fn with_billing(page: &Explained, billing: &Billing) -> Content {
+pub fn explained(page: &Explained, billing: &Billing) -> Content {
     let period = Period::of(Span::Interval, page.interval, page.utc_offset_minutes);
     let day = period.within(Span::Day);
     let body = html! {

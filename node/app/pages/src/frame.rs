@@ -57,13 +57,8 @@ pub enum Viewer {
     Office,
 }
 
-/// Renders a page with the navigation for visitors.
-pub fn page(frame: &Frame<'_>, content: &Content) -> String {
-    page_for(Viewer::Visitor, frame, content)
-}
-
-/// Renders a page.
-pub fn page_for(viewer: Viewer, frame: &Frame<'_>, content: &Content) -> String {
+/// Renders a page with the navigation for its viewer.
+pub fn page(viewer: Viewer, frame: &Frame<'_>, content: &Content) -> String {
     render(viewer, frame, content, true)
 }
 

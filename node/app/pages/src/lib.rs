@@ -13,7 +13,6 @@
 //! - `notice`: sign-in and error pages; `regulator`: how to verify
 //! - `office`: the billing office's checklist, uploads, forms and lists
 //! - `assets`: style, script and icon
-//! - `compat`: deprecated pages, which the node no longer serves
 //!
 //! # What this package does not do
 //! It asks no node, serves nothing and knows no session: `wattle-node` does.
@@ -22,7 +21,6 @@
 pub mod alerts;
 mod asset;
 pub mod assets;
-mod compat;
 pub mod devices;
 pub mod dispute;
 pub mod efficiency;
@@ -46,12 +44,8 @@ pub mod trade;
 pub mod ui;
 mod zero_carbon;
 
-pub use compat::{browser, chart, day, month};
 pub use maud::Markup;
 pub use wattle_words::language::Language;
-
-#[doc(hidden)]
-pub use crate::compat::root::speak;
 
 /// Lets the texts of pages be translated. To be called once, before the first page.
 pub fn enable_translation() {

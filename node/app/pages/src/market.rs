@@ -11,9 +11,6 @@ use wattle_words::{moment, shown};
 use crate::plot::scale::Scale;
 use crate::plot::{Plot, Series, Slot, Unit};
 
-#[doc(hidden)]
-pub use crate::compat::market::Ahead;
-
 /// Prices of the next day.
 #[derive(Debug, Clone, Default)]
 pub struct NextDayPrices {
@@ -306,13 +303,6 @@ fn todays_card(chart: Plot, day: &DayPrices) -> Markup {
             }
         }
     }
-}
-
-/// The time axis labels for a day.
-pub fn hours() -> Vec<String> {
-    ["00:00", "06:00", "12:00", "18:00", "24:00"]
-        .map(str::to_owned)
-        .to_vec()
 }
 
 #[cfg(test)]

@@ -1,7 +1,5 @@
 //! Sign-in and error pages, and the warning about stale data.
 
-mod compat;
-
 use maud::{Markup, html};
 use tr::tr;
 use wattle_market::interval::Timestamp;
@@ -12,9 +10,6 @@ use crate::frame::Content;
 use crate::join::{centered, head};
 use crate::sign;
 use crate::ui::{Icon, icon};
-
-#[allow(deprecated)]
-pub use compat::{Request, participants, sign_in};
 
 /// Puts a warning above `body` if the node's data has been stale `since` a time.
 pub fn dated(

@@ -2,7 +2,6 @@
 
 pub mod bills;
 pub mod checklist;
-mod compat;
 mod corrections;
 pub mod disputes;
 pub mod draft;

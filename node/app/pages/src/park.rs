@@ -1,7 +1,6 @@
 //! The park page: a picture of the park, its way to zero carbon, and the day's results and prices.
 
 mod building;
-mod compat;
 mod direct_connection;
 mod energy;
 mod picture;
@@ -27,9 +26,6 @@ use crate::notice::dated;
 use crate::observed::co2_stat;
 use crate::ui::heading;
 use crate::zero_carbon;
-
-#[allow(deprecated)]
-pub use compat::{park, signed_in, watched};
 
 /// The energy of the whole park in one interval.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

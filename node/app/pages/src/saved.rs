@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_reports::savings::{ConsumptionChange, Saving};
+use wattle_reports::savings::Saving;
 use wattle_words::shown;
 
 /// What was saved in a month.
@@ -13,9 +13,6 @@ pub struct Saved {
     pub storage: Option<Saving>,
     /// The emission factor of the avoided purchases, in mg/kWh.
     pub milligrams_per_kwh: u32,
-    /// Ignored.
-    #[deprecated(note = "consumption savings are on the efficiency page")]
-    pub unused: Option<ConsumptionChange>,
 }
 
 fn figure(value: &str, name: &str) -> Markup {

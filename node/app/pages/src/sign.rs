@@ -1,7 +1,5 @@
 //! Forms that have the browser key sign and submit actions. `assets/page.js` runs them.
 
-mod compat;
-
 use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::event::Action;

@@ -1,15 +1,10 @@
 //! The result of a signed order.
 
-mod compat;
-
 use maud::html;
 use tr::tr;
 use wattle_formats::registration::ParticipantId;
 
 use crate::frame::Content;
-
-#[allow(deprecated)]
-pub use compat::{Signing, Ticket, form, ticket};
 
 /// What became of a signed order.
 #[derive(Debug)]

@@ -8,8 +8,6 @@ mod fields;
 mod open;
 pub(crate) mod order;
 
-#[allow(deprecated)]
-pub use crate::compat::trade::{Review, review};
 pub use fields::Fields;
 
 use std::collections::BTreeMap;
@@ -97,21 +95,6 @@ pub struct Market {
     pub offer: Option<wattle_reports::offers::Offer>,
     /// The pool's recent prices.
     pub pool: PoolHistory,
-}
-
-/// The page without the order book and the estimates.
-pub fn page(
-    account: &Account,
-    fields: &Fields,
-    fills: &[Trade],
-    next_day: NextDayPrices,
-) -> Content {
-    let market = Market {
-        ahead: next_day,
-        fills: fills.to_vec(),
-        ..Market::default()
-    };
-    render(account, fields, market)
 }
 
 /// The page. `fields` select the point and fill in the order form.

@@ -4,7 +4,6 @@
 //! its ID until the account's next bill, note or payment, however the balance moves in between.
 
 mod text;
-mod topic;
 
 pub use text::test_message;
 
@@ -23,7 +22,6 @@ use crate::account::{Customer, EntryKind, bill_number, fen};
 use crate::changes::{ChangeDetails, is_tariff};
 use crate::payment::Date;
 use crate::receivables::Receivable;
-use topic::{CHANGED, FAULT, OFF_GRID, PUBLICATION, SWITCH_OFF, Topic, UNSIGNED};
 
 /// A balance is low if it lasts fewer days.
 pub const LOW_DAYS: u64 = 7;
@@ -69,7 +67,8 @@ pub enum Kind {
     BackupOverdue,
 }
 
-/// An alert's values. Amounts are nano-yuan in whole fen.
+/// What an alert reports. Amounts are nano-yuan in whole fen. Its JSON is tagged with its [`Kind`],
+/// and has the fields that the guide lists for that kind.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Event {
@@ -100,6 +99,44 @@ pub enum Event {
     Correction(Correction),
     /// See [`Kind::BackupOverdue`].
     BackupOverdue,
+    /// A meter's site has lost the grid.
+    #[serde(rename = "meter_offline")]
+    OffGrid(OfflineMeter),
+    /// Actions that follow from a month's inputs are not signed.
+    #[serde(rename = "correction")]
+    Unsigned(AffectedMonth),
+    /// Browsers have changed a month's bills.
+    #[serde(rename = "correction")]
+    Changed(AffectedMonth),
+    /// Visitors see the park's totals, which is a change of terms.
+    #[serde(rename = "correction")]
+    Publication(Correction),
+    /// The next step or the result of a switch-off test. Only Home shows it.
+    #[serde(rename = "correction")]
+    SwitchOff {
+        /// The tested point.
+        point: PointId,
+        /// The message, in the reader's language.
+        text: String,
+    },
+    /// A fault of the machines.
+    #[serde(rename = "backup_overdue")]
+    Fault {
+        /// Its only details are the addresses of a clone.
+        #[serde(skip)]
+        fault: Fault,
+    },
+}
+
+/// A month that the office must look at.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "corrected", rename = "terms")]
+pub struct AffectedMonth {
+    /// Its first interval.
+    pub from: DeliveryInterval,
+    /// The month.
+    #[serde(rename = "reason")]
+    pub month: LocalMonth,
 }
 
 /// A meter whose readings are overdue.
@@ -349,18 +386,16 @@ impl Recipient {
         is_offline.then(|| self.alert(id, None, Event::MeterOffline(meter)))
     }
 
-    /// A meter's site has lost the grid. Programs match on the released kinds, so it is reported as
-    /// an offline meter.
+    /// A meter's site has lost the grid.
     pub fn off_grid(&self, meter: OfflineMeter) -> Alert {
-        let id = format!("{OFF_GRID}{}@{}", meter.meter.0, meter.since.0);
-        self.alert(id, None, Event::MeterOffline(meter))
+        let id = format!("off-grid/{}@{}", meter.meter.0, meter.since.0);
+        self.alert(id, None, Event::OffGrid(meter))
     }
 
-    /// The next step or the result of the switch-off test that starts at `from`. Only Home shows
-    /// it, so `text` is already in the reader's language.
+    /// The next step or the result of the switch-off test that starts at `from`.
     pub fn switch_off(&self, point: PointId, from: DeliveryInterval, text: String) -> Alert {
-        let event = Event::Correction(Correction::Terms { from, reason: text });
-        self.alert(format!("{SWITCH_OFF}{}@{}", point.0, from.0), None, event)
+        let id = format!("switch-off/{}@{}", point.0, from.0);
+        self.alert(id, None, Event::SwitchOff { point, text })
     }
 
     /// The park has no recent backup. The alert recurs on each day on which that is so.
@@ -373,11 +408,10 @@ impl Recipient {
     }
 
     /// Warns that actions derived from a month's inputs are unsigned, so the month would close with
-    /// wrong bills. Programs match on the released kinds, so it is reported as a correction.
+    /// wrong bills.
     pub fn unsigned(&self, (month, from): (LocalMonth, DeliveryInterval), today: Date) -> Alert {
-        let reason = month.to_string();
-        let event = Event::Correction(Correction::Terms { from, reason });
-        self.alert(format!("{UNSIGNED}{month}@{today}"), None, event)
+        let event = Event::Unsigned(AffectedMonth { from, month });
+        self.alert(format!("unsigned/{month}@{today}"), None, event)
     }
 
     /// Asks the treasurer to look at what browsers changed in a month. It recurs if a browser then
@@ -386,23 +420,19 @@ impl Recipient {
         let (from, _) = wattle_words::moment::of_month(month.month, self.utc_offset_minutes)
             .unwrap_or_default();
         let approval = month.approval.as_ref().map_or(0, |it| it.entry);
-        let reason = month.month.to_string();
-        let id = format!("{CHANGED}{reason}@{approval}");
-        self.alert(
-            id,
-            None,
-            Event::Correction(Correction::Terms { from, reason }),
-        )
+        let month = month.month;
+        let event = Event::Changed(AffectedMonth { from, month });
+        self.alert(format!("browser-changes/{month}@{approval}"), None, event)
     }
 
     /// Tells a plant's owner that visitors now see the park's totals, which is a change of terms.
     pub fn publication(&self, entry: u64, from: DeliveryInterval) -> Alert {
         let owner = self.participant.as_ref().map_or(0, |(id, _)| id.0);
-        let event = Event::Correction(Correction::Terms {
+        let event = Event::Publication(Correction::Terms {
             from,
             reason: String::new(),
         });
-        self.alert(format!("{PUBLICATION}{entry}-{owner}"), Some(entry), event)
+        self.alert(format!("public-totals/{entry}-{owner}"), Some(entry), event)
     }
 
     /// Tells the office of a fault: daily, or monthly if it is a missing precaution.
@@ -415,18 +445,15 @@ impl Recipient {
             period.truncate("2027-01".len());
         }
         let node = fault.node.map_or(0, |id| id.0);
-        if let Some(addresses) = fault
-            .subject
-            .as_ref()
-            .filter(|_| fault.code == FaultCode::NodeCloned)
-        {
+        let is_clone = fault.code == FaultCode::NodeCloned;
+        let addresses = fault.subject.clone().filter(|_| is_clone);
+        let mut fault = Fault::new(fault.code, fault.node);
+        if let Some(addresses) = addresses {
             period = format!("{period}/{addresses}");
+            fault.subject = Some(addresses);
         }
-        self.alert(
-            format!("{FAULT}{}/{node}@{period}", fault.code.name()),
-            None,
-            Event::BackupOverdue,
-        )
+        let id = format!("fault/{}/{node}@{period}", fault.code.name());
+        self.alert(id, None, Event::Fault { fault })
     }
 
     fn alert(&self, id: String, entry: Option<u64>, event: Event) -> Alert {
@@ -448,10 +475,14 @@ impl Alert {
         match self.event {
             Event::Arrears { .. } => Kind::Arrears,
             Event::LowBalance { .. } => Kind::LowBalance,
-            Event::MeterOffline(_) => Kind::MeterOffline,
+            Event::MeterOffline(_) | Event::OffGrid(_) => Kind::MeterOffline,
             Event::Bill { .. } => Kind::Bill,
-            Event::Correction(_) => Kind::Correction,
-            Event::BackupOverdue => Kind::BackupOverdue,
+            Event::Correction(_)
+            | Event::Unsigned(_)
+            | Event::Changed(_)
+            | Event::Publication(_)
+            | Event::SwitchOff { .. } => Kind::Correction,
+            Event::BackupOverdue | Event::Fault { .. } => Kind::BackupOverdue,
         }
     }
 
@@ -462,50 +493,41 @@ impl Alert {
             .map_or(&self.id, |(subject, _)| subject)
     }
 
-    /// The month that has unsigned derived actions, if that is what it reports.
-    pub fn unsigned_month(&self) -> Option<&str> {
-        match self.topic() {
-            Topic::Unsigned { month } => Some(month),
-            _ => None,
-        }
-    }
-
     /// Whether it reports an outage of the grid, rather than a fault of a meter.
     pub fn is_off_grid(&self) -> bool {
-        matches!(self.topic(), Topic::OffGrid(_))
+        matches!(self.event, Event::OffGrid(_))
     }
 
     /// Whether it concerns every tenant, and contains no tenant's data.
     pub fn is_for_everyone(&self) -> bool {
         self.participant.is_none()
-            && !matches!(self.topic(), Topic::Unsigned { .. } | Topic::Changed { .. })
             && matches!(self.event, Event::Correction(Correction::Terms { .. }))
     }
 
     /// The page with the details.
     pub fn path(&self) -> String {
         let Some(ParticipantId(id)) = self.participant else {
-            return match self.topic() {
+            return match &self.event {
                 _ if self.is_for_everyone() => "/",
-                Topic::Unsigned { .. } => "/office/draft",
-                Topic::Fault(_)
-                | Topic::OffGrid(_)
-                | Topic::Changed { .. }
-                | Topic::Plain(Event::BackupOverdue) => "/office",
+                Event::Unsigned(_) => "/office/draft",
+                Event::Fault { .. }
+                | Event::OffGrid(_)
+                | Event::Changed(_)
+                | Event::BackupOverdue => "/office",
                 _ => "/office/meters/offline",
             }
             .to_owned();
         };
 
-        match self.topic() {
-            Topic::SwitchOff { point, .. } => {
-                format!("/participants/{id}/efficiency?point={point}")
+        match &self.event {
+            Event::SwitchOff { point, .. } => {
+                format!("/participants/{id}/efficiency?point={}", point.0)
             }
-            Topic::Publication => "/".to_owned(),
-            Topic::Plain(Event::Bill { month, .. }) => format!("/participants/{id}/bills/{month}"),
-            Topic::OffGrid(_)
-            | Topic::Plain(Event::MeterOffline(_))
-            | Topic::Plain(Event::Correction(Correction::Meter { .. })) => {
+            Event::Publication(_) => "/".to_owned(),
+            Event::Bill { month, .. } => format!("/participants/{id}/bills/{month}"),
+            Event::OffGrid(_)
+            | Event::MeterOffline(_)
+            | Event::Correction(Correction::Meter { .. }) => {
                 format!("/participants/{id}/energy")
             }
             _ => format!("/participants/{id}/bills"),

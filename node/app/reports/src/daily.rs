@@ -139,11 +139,6 @@ pub(crate) fn spreadsheet_cells(day: &Day) -> impl Iterator<Item = String> + use
         .chain(costs)
 }
 
-/// The share of consumption matched by on-site solar or delivered certificates, with its label.
-pub fn green_share(total: &Day) -> (String, String) {
-    Footprint::of(total).green_share()
-}
-
 /// States the view of a total, how much true-ups and notes changed it, and what is withheld.
 pub fn view_remark(view: View, total: &Day) -> String {
     let explanation = view::explanation(view, withheld(total));
@@ -316,7 +311,7 @@ mod tests {
         ] {
             let mut day = Day::default();
             (day.green.0, day.used.0) = (green, used);
-            assert_eq!(green_share(&day).1, share);
+            assert_eq!(Footprint::of(&day).green_share().1, share);
         }
     }
 }

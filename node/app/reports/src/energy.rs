@@ -7,9 +7,6 @@ use wattle_market::settlement::PostingKind;
 use wattle_market::units::Price;
 use wattle_ordered::Map;
 
-#[doc(hidden)]
-pub use crate::compat::energy::{BothWays, Bought};
-
 /// A month's purchases or sales. The amount is positive if the participant pays.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct EnergyTotal {

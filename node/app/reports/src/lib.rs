@@ -15,7 +15,6 @@ pub mod bands;
 pub mod changes;
 pub mod closing;
 pub mod comparison;
-mod compat;
 pub mod contracts;
 pub mod daily;
 pub mod draft;
@@ -50,9 +49,6 @@ pub mod trading;
 pub mod usage;
 pub mod year;
 pub mod zero_carbon;
-
-#[doc(hidden)]
-pub use crate::compat::root::speaks_here;
 
 /// Enables translation of this package's messages.
 pub fn enable_translation() {

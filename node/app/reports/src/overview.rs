@@ -5,7 +5,6 @@ use wattle_formats::bill::LineKind;
 use wattle_market::interval::LocalMonth;
 
 use crate::account::{Customer, Entry, EntryKind, bill_number, fen};
-use crate::alerts::Credit;
 use crate::daily::Measure;
 use crate::invoice::Bill;
 use crate::payment::Date;
@@ -55,11 +54,6 @@ impl Dues {
             reference: bill.unwrap_or_else(|| customer.party.legal_name.clone()),
         }
     }
-}
-
-/// How far an account is overdrawn beyond its credit limit, including unbilled charges.
-pub fn shortfall(credit: &Credit) -> i128 {
-    (-i128::from(credit.position.0) - i128::from(credit.limit.0)).max(0)
 }
 
 /// The progress of a month's bill.

@@ -285,12 +285,6 @@ impl<'a> ReconciliationReport<'a> {
         .collect()
     }
 
-    /// One line for each change that an office browser signed.
-    pub fn browser_changes(&self) -> Vec<String> {
-        let line = |it| change_text(it, self.month.utc_offset_minutes, &|id| self.name(id));
-        self.month.browser_changes.iter().map(line).collect()
-    }
-
     fn prefix_with_name(&self, participant: Option<ParticipantId>, text: String) -> String {
         match participant {
             Some(id) => format!("[{}] {text}", self.name(id)),

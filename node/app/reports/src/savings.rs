@@ -1,15 +1,8 @@
 //! Battery savings, with their 90% margins of error.
 
-mod compat;
-
 use serde::Serialize;
 use wattle_client::api::Day;
-use wattle_market::days::Days;
-use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, WattHours};
-
-#[doc(hidden)]
-pub use crate::compat::savings::Unused;
 
 /// The z-score of a two-sided 90% confidence interval.
 const Z_SCORE_90: f64 = 1.645;
@@ -22,12 +15,6 @@ pub trait Operation {
     fn totals(&self) -> (Money, WattHours);
     /// Each day's cost in CNY and energy bought in Wh.
     fn daily(&self) -> impl Iterator<Item = (f64, f64)>;
-}
-
-/// A record of consumption.
-pub trait Consumption {
-    /// The consumption of each complete local day, by its first interval.
-    fn whole_days(&self, days: &Days) -> Vec<(DeliveryInterval, WattHours)>;
 }
 
 /// The savings of one battery strategy against another. Negative values are losses.
@@ -99,22 +86,6 @@ impl Saving {
             bought_margin: chance_of(|day| day.1.0 as f64).map(watt_hours),
         }
     }
-}
-
-/// The change in consumption against earlier days of the same type, without weather adjustment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
-pub struct ConsumptionChange {
-    /// The energy saved, which is negative if the site used more.
-    pub energy: WattHours,
-    /// The 90% margin of error of `energy`.
-    pub margin: WattHours,
-    /// The number of days evaluated.
-    pub days: usize,
-    /// The first interval of the baseline period.
-    pub baseline_from: DeliveryInterval,
-    /// The number of days in the baseline.
-    pub baseline_days: usize,
 }
 
 fn money(yuan: f64) -> Money {

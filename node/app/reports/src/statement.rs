@@ -1,6 +1,5 @@
 //! A statement with its sums: by day, by kind of posting, and from balance to balance.
 
-mod compat;
 mod csv;
 mod document;
 

@@ -16,9 +16,6 @@ use wattle_words::table::Table;
 
 use crate::park::disclosure::CONTRIBUTORS_MIN;
 
-#[allow(deprecated)]
-pub use crate::compat::surplus::document;
-
 /// Less than this in an hour is not worth moving a load for.
 const SPARE_WH_MIN: i64 = 1_000;
 

@@ -1,6 +1,6 @@
 //! A participant's daily energy and money totals.
 
-use super::{Extent, SettledLine, Statement};
+use super::{Extent, SettledLine};
 use serde::{Deserialize, Serialize};
 use wattle_formats::books::{Energy, Restatement, View, Withheld, narrow};
 use wattle_formats::registration::ParticipantId;
@@ -166,11 +166,6 @@ fn is_zero(energy: &WattHours) -> bool {
 }
 
 impl Day {
-    /// Sums the lines of a one-day statement.
-    pub fn of(first: DeliveryInterval, statement: &Statement) -> Day {
-        Day::of_lines(first, &statement.lines)
-    }
-
     /// Sums some lines of a statement.
     pub fn of_lines(first: DeliveryInterval, lines: &[SettledLine]) -> Day {
         let runs = || lines.iter().filter_map(SettledLine::last);

@@ -219,15 +219,7 @@ impl Device {
     }
 
     /// Applies a temporary setpoint, or returns the battery to local control if `order` is `None`.
-    ///
-    /// # Errors
-    /// If the device has no controllable battery, does not respond, or rejects the write.
-    pub async fn steer(&mut self, order: Option<BatteryOrder>) -> Result<(), DeviceError> {
-        self.control(order, Control::default()).await.map(|_| ())
-    }
-
-    /// Like [`Device::steer`], with options. Returns whether the command was written, which
-    /// restarts the revert timer.
+    /// Returns whether the command was written, which restarts the revert timer.
     ///
     /// # Errors
     /// After any error but [`DeviceError::NoBattery`] and [`DeviceError::NoRevertTimer`], the

@@ -31,7 +31,6 @@
 
 mod address;
 mod battery;
-mod compat;
 mod connection;
 mod device;
 pub mod dlt645;
@@ -64,9 +63,6 @@ pub use scan::{DiscoveredDevice, ScanTarget, scan};
 pub use snapshot::{
     Arrival, Basis, BillingRegisters, Direction, Frozen, Identity, Register, Snapshot,
 };
-
-#[doc(hidden)]
-pub use crate::compat::root::Found;
 
 /// Translates the messages of this package's errors, which are English by default.
 pub fn set_translator(translator: impl tr::Translator + 'static) {

@@ -163,24 +163,6 @@ impl Profile {
         self.layout.snapshot(&image, 0)
     }
 
-    /// The devices that the profile covers.
-    #[must_use]
-    pub fn title(&self) -> &str {
-        &self.head.title
-    }
-
-    /// The document that specifies the registers.
-    #[must_use]
-    pub fn source(&self) -> &str {
-        &self.head.source
-    }
-
-    /// How the profile was tested.
-    #[must_use]
-    pub fn tried(&self) -> &str {
-        &self.head.tried
-    }
-
     fn from_table(mut table: Table, chosen: &[&str]) -> Result<Profile, String> {
         let variants = match table.remove("variant") {
             Some(Value::Table(variants)) => variants,
@@ -391,8 +373,8 @@ mod tests {
         let profiles = Profiles::embedded().unwrap();
         for (name, table) in &profiles.tables {
             let profile = profiles.find(name).unwrap();
-            assert!(profile.source().len() > 20, "{name}");
-            assert_eq!(profile.tried(), "on a simulator only", "{name}");
+            assert!(profile.head.source.len() > 20, "{name}");
+            assert_eq!(profile.head.tried, "on a simulator only", "{name}");
             assert!(!profile.layout.register.is_empty(), "{name}");
             let Some(Value::Table(variants)) = table.get("variant") else {
                 continue;
@@ -456,7 +438,7 @@ mod tests {
         let mut profiles = Profiles::embedded().unwrap();
         let path = file.to_str().unwrap();
         let profile = profiles.find(path).unwrap();
-        assert_eq!(profile.title(), "Feeder meter of hall 3");
+        assert_eq!(profile.head.title, "Feeder meter of hall 3");
         // 12.345 kW with exchanged registers, and 1,234.56 kWh.
         let runs: [(u16, &[u16]); 2] = [(0x2012, &[0x3039, 0]), (0x101E, &[0x0001, 0xE240])];
         let snapshot = profile.snapshot(&runs).unwrap();

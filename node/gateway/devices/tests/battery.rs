@@ -119,17 +119,23 @@ async fn huawei_setpoint_writes_power_duration_and_mode() {
     assert_eq!(snapshot.battery, shown().battery);
     assert_eq!(snapshot.grid_w, Some(1_500));
 
-    device.steer(order(70_000, 61)).await.unwrap();
+    device
+        .control(order(70_000, 61), Default::default())
+        .await
+        .unwrap();
     let written = |first, count| simulated.written(first, count);
     // 70,000 W, with the duration rounded up to whole minutes.
     assert_eq!(written(47_247, 2), Some(vec![1, 4_464]));
     assert_eq!(written(47_083, 1), Some(vec![2]));
     assert_eq!(written(47_246, 1), Some(vec![0]));
     assert_eq!(written(47_100, 1), Some(vec![1]));
-    device.steer(order(-5_000, 300)).await.unwrap();
+    device
+        .control(order(-5_000, 300), Default::default())
+        .await
+        .unwrap();
     assert_eq!(written(47_249, 2), Some(vec![0, 5_000]));
     assert_eq!(written(47_100, 1), Some(vec![2]));
-    device.steer(None).await.unwrap();
+    device.control(None, Default::default()).await.unwrap();
     assert_eq!(written(47_100, 1), Some(vec![0]));
 }
 
@@ -152,14 +158,20 @@ async fn sunspec_battery_setpoint_writes_both_charge_and_discharge_limits() {
             .written(model + at, 1)
             .map(|words| words[0] as i16)
     };
-    device.steer(order(5_000, 90)).await.unwrap();
+    device
+        .control(order(5_000, 90), Default::default())
+        .await
+        .unwrap();
     // A quarter of its 20 kW, in hundredths of a percent.
     assert_eq!((written(13), written(12)), (Some(2_500), Some(-2_500)));
     assert_eq!((written(15), written(5)), (Some(90), Some(3)));
     // A setpoint above the rated power is clamped.
-    device.steer(order(-90_000, 90)).await.unwrap();
+    device
+        .control(order(-90_000, 90), Default::default())
+        .await
+        .unwrap();
     assert_eq!((written(12), written(13)), (Some(10_000), Some(-10_000)));
-    device.steer(None).await.unwrap();
+    device.control(None, Default::default()).await.unwrap();
     assert_eq!((written(5), written(12)), (Some(0), Some(10_000)));
 }
 
@@ -170,7 +182,10 @@ async fn setpoint_for_an_inverter_without_a_battery_is_rejected() {
     let mut device = Device::open(&with_short_timeouts(&simulated))
         .await
         .unwrap();
-    let refused = device.steer(order(5_000, 60)).await.unwrap_err();
+    let refused = device
+        .control(order(5_000, 60), Default::default())
+        .await
+        .unwrap_err();
     assert!(
         matches!(refused, DeviceError::NoBattery { .. }),
         "{refused}"
@@ -184,7 +199,10 @@ async fn setpoint_for_an_inverter_without_a_battery_is_rejected() {
     let address = with_short_timeouts(&simulated).with_profile("huawei-sun2000");
     let mut device = Device::open(&address).await.unwrap();
     assert_eq!(device.read().await.unwrap().battery, None);
-    let refused = device.steer(order(5_000, 60)).await.unwrap_err();
+    let refused = device
+        .control(order(5_000, 60), Default::default())
+        .await
+        .unwrap_err();
     assert!(matches!(refused, DeviceError::Refused { .. }), "{refused}");
 }
 
@@ -198,7 +216,10 @@ async fn write_to_a_busy_device_is_retried() {
         .unwrap();
     let address = with_short_timeouts(&simulated).with_profile("huawei-sun2000");
     let mut device = Device::open(&address).await.unwrap();
-    device.steer(order(1_000, 60)).await.unwrap();
+    device
+        .control(order(1_000, 60), Default::default())
+        .await
+        .unwrap();
     assert_eq!(simulated.written(47_100, 1), Some(vec![1]));
 }
 
@@ -214,7 +235,7 @@ async fn battery_control_needs_a_revert_timer_and_writes_only_changes() {
     let mut device = Device::open(&with_short_timeouts(&simulated))
         .await
         .unwrap();
-    let refused = device.steer(order(5_000, 60)).await;
+    let refused = device.control(order(5_000, 60), Default::default()).await;
     assert!(matches!(refused, Err(DeviceError::NoRevertTimer { .. })));
     assert_eq!(simulated.written(mode, 1), None);
     let mut options = wattle_devices::Control::default();
@@ -233,7 +254,7 @@ async fn battery_control_needs_a_revert_timer_and_writes_only_changes() {
     let mut device = Device::open(&with_short_timeouts(&simulated))
         .await
         .unwrap();
-    let ignored = device.steer(order(5_000, 60)).await;
+    let ignored = device.control(order(5_000, 60), Default::default()).await;
     assert!(matches!(
         ignored,
         Err(DeviceError::NotApplied {

@@ -17,6 +17,15 @@ pub(crate) fn seen(seconds: u64, total: i64) -> RegisterSample {
     }
 }
 
+/// The limits of a meter that counts whole kWh.
+fn limits(rated_w: Option<u32>) -> Limits {
+    Limits {
+        rated_w,
+        resolution_wh: 1_000,
+        confirm_ms: CONFIRM_MS,
+    }
+}
+
 /// The registers that a 100 kW meter's samples yield, by interval number.
 fn registers(counter: &mut Counter, samples: &[(u64, i64)]) -> Vec<(u64, i64)> {
     let mut readings = Vec::new();
@@ -25,7 +34,11 @@ fn registers(counter: &mut Counter, samples: &[(u64, i64)]) -> Vec<(u64, i64)> {
             wraps_at: Some(WattHours(1_000_000)),
             ..seen(*seconds, *total)
         };
-        readings.extend(counter.validate(&sample, Some(100_000)).unwrap_or_default());
+        readings.extend(
+            counter
+                .sample(&sample, limits(Some(100_000)))
+                .unwrap_or_default(),
+        );
     }
     readings
         .iter()
@@ -56,7 +69,7 @@ fn frozen_register_is_preferred_to_live_samples_and_may_arrive_late() {
         let seen = seen(seconds, total);
         let frozen = Some((ended(seen.at).end(), WattHours(frozen)));
         let readings = counter
-            .validate(&RegisterSample { frozen, ..seen }, None)
+            .sample(&RegisterSample { frozen, ..seen }, limits(None))
             .unwrap();
         readings.iter().map(|one| one.register.0).sum::<i64>()
     };
@@ -144,7 +157,7 @@ fn counter_reset_becomes_the_baseline_once_later_samples_confirm_it() {
     let from = WattHours(5_000);
     let to = WattHours(1);
     assert_eq!(
-        counter.validate(&seen(800, 1), None),
+        counter.sample(&seen(800, 1), limits(None)),
         Err(Doubt::Fell { from, to })
     );
     let samples = [(900, 2), (1_000, 3), (1_700, 7), (1_800, 9), (1_860, 9)];
@@ -189,7 +202,7 @@ properties! {
         for (seconds, energy) in steps {
             let (at, total) = course[course.len() - 1];
             course.push((at + seconds, total + energy));
-            readings.extend(counter.validate(&seen(at + seconds, total + energy), None).unwrap());
+            readings.extend(counter.sample(&seen(at + seconds, total + energy), limits(None)).unwrap());
         }
         let shown = |at: u64| course.iter().rfind(|(since, _)| *since <= at).unwrap().1;
         occurs("several readings", readings.len() > 1);

@@ -29,7 +29,8 @@ fn meter_resumes_from_its_saved_state() {
     assert_eq!(meter.due(), due);
     // A further sample yields no second reading for the same boundary.
     assert_eq!(meter.sample(&seen(999, 111), "A1", 10).unwrap(), 0);
-    meter.settle(&[due[0].reading], &[]).unwrap();
+    meter.discard(|reading| *reading == due[0].reading);
+    meter.save().unwrap();
     assert_eq!(open(folder.path(), 1).due(), []);
 }
 
@@ -49,18 +50,6 @@ fn replaced_device_is_rejected_until_the_meter_has_a_new_key() {
     let mut replaced = open(folder.path(), 2);
     assert_eq!(replaced.sample(&seen(901, 110), "B2", 10).unwrap(), 0);
     assert_eq!(replaced.sample(&seen(950, 111), "B2", 10).unwrap(), 1);
-}
-
-#[test]
-#[allow(deprecated, reason = "released functions keep working")]
-fn legacy_take_methods_return_readings_without_a_confirming_sample() {
-    let folder = tempfile::tempdir().unwrap();
-    assert_eq!(
-        open(folder.path(), 1).take(&seen(901, 110), "A1").unwrap(),
-        1
-    );
-    let readings = Counter::default().take(&seen(901, 110), None).unwrap();
-    assert_eq!((readings[0].interval, readings[0].register.0), (START, 110));
 }
 
 const RANGE: i64 = 1_000_000_000;

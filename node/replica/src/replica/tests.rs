@@ -45,7 +45,7 @@ impl Node {
 
     /// `leaves` is the node's history up to its snapshot.
     fn start_from(config: Config, durable: Durable, leaves: Vec<Vec<u8>>) -> Node {
-        let replica = Replica::new(config, durable.clone()).unwrap();
+        let replica = Replica::new(config, durable.clone(), Default::default()).unwrap();
         let mut node = Node {
             replica,
             durable,
@@ -657,7 +657,7 @@ fn inconsistent_data_or_configuration_prevents_startup() {
         },
     ];
     for durable in cases {
-        let error = Replica::new(config(3, 1), durable).err();
+        let error = Replica::new(config(3, 1), durable, Default::default()).err();
         assert!(
             matches!(error, Some(StartError::DurableInvalid { .. })),
             "{error:?}"
@@ -668,7 +668,7 @@ fn inconsistent_data_or_configuration_prevents_startup() {
         ..config(3, 1)
     };
     assert!(matches!(
-        Replica::new(other_keys, Durable::default()),
+        Replica::new(other_keys, Durable::default(), Default::default()),
         Err(StartError::OtherKey { .. })
     ));
     let stranger = Config {
@@ -676,7 +676,7 @@ fn inconsistent_data_or_configuration_prevents_startup() {
         ..config(3, 1)
     };
     assert!(matches!(
-        Replica::new(stranger, Durable::default()),
+        Replica::new(stranger, Durable::default(), Default::default()),
         Err(StartError::UnknownNode(_))
     ));
     let ticks = Config {
@@ -684,7 +684,7 @@ fn inconsistent_data_or_configuration_prevents_startup() {
         ..config(3, 1)
     };
     assert!(matches!(
-        Replica::new(ticks, Durable::default()),
+        Replica::new(ticks, Durable::default(), Default::default()),
         Err(StartError::Ticks)
     ));
 }
@@ -692,6 +692,6 @@ fn inconsistent_data_or_configuration_prevents_startup() {
 #[test]
 #[should_panic(expected = "all outputs are taken")]
 fn input_before_outputs_are_drained_panics() {
-    let mut replica = Replica::new(config(1, 1), Durable::default()).unwrap();
+    let mut replica = Replica::new(config(1, 1), Durable::default(), Default::default()).unwrap();
     replica.handle(start(), Input::Tick);
 }

@@ -13,7 +13,7 @@ use serde::Deserialize;
 use wattle_client::Client;
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::switch_off::TestRequest;
-use wattle_pages::efficiency::{EfficiencyPage, Preview, efficiency_with_tests};
+use wattle_pages::efficiency::{EfficiencyPage, Preview, efficiency};
 use wattle_pages::frame::Part;
 use wattle_words::language::within;
 
@@ -104,6 +104,6 @@ pub(super) async fn page(
         preview,
     };
     Ok(render_page(&api, &asked, Part::Mine, || {
-        efficiency_with_tests(&page, &analysis.evidence, planner.next_evening)
+        efficiency(&page, &analysis.evidence, planner.next_evening)
     }))
 }

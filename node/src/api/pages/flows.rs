@@ -107,9 +107,7 @@ impl UnredactedFlows {
             let figures = year::month(books, &accounts, &traced, 0, offset).figures;
             let account = accounts.whole(month)?.solar.as_ref()?;
             let changes = books.restatements(traced.range.into(), offset);
-            Some(MonthFlows::with_landlord(
-                &figures, account, &own, &changes, landlord,
-            ))
+            Some(MonthFlows::new(&figures, account, &own, &changes, landlord))
         });
         let Some(divided) = divided.await? else {
             return Ok(None);

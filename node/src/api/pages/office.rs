@@ -124,7 +124,7 @@ async fn checklist(context: OfficeContext) -> Page {
                     backup: backup::status(&context.api),
                     park: context.park(),
                 }
-                .render_from(
+                .render(
                     first_day,
                     reconciliation.as_ref(),
                     &faults,
@@ -162,7 +162,7 @@ async fn review(context: OfficeContext) -> Page {
             });
             let mut actions = due.iter().flat_map(|it| &it.actions);
             let is_signable = context.browser().is_some() && actions.all(|it| context.permits(it));
-            Some(draft::render_with(
+            Some(draft::render(
                 month,
                 (review, unsigned.signable(is_signable)),
                 &customers,
@@ -300,7 +300,7 @@ async fn waiting_list(context: OfficeContext) -> Page {
             };
             let notes = &context.status.pending_notes;
             let park = context.park();
-            Some(waiting::with_others(
+            Some(waiting::list(
                 &all,
                 &reopen,
                 notes,

@@ -34,7 +34,6 @@ use wattle_market::order::Side;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::settlement::ParkTerms;
 use wattle_market::spot::{FACTOR_ONE, SpotFormula};
-use wattle_market::tariff::{CalendarTariff, PriceParts, Tariff};
 use wattle_market::units::{Money, Price, WattHours};
 
 pub(super) fn at(place: u64) -> DeliveryInterval {
@@ -172,7 +171,6 @@ fn tenants() -> Vec<(u8, Action)> {
     ]
 }
 
-#[allow(deprecated)]
 fn registrars() -> Vec<(u8, Action)> {
     let new = key(50);
     let park = crate::park::genesis().park();
@@ -235,7 +233,7 @@ fn registrars() -> Vec<(u8, Action)> {
         Action::SetTariff {
             tariff: TariffId(1),
             from,
-            prices: Tariff::shanghai_two_part(Price(650_000)).expect("the price is in bounds"),
+            prices: wattle_testkit::shanghai::two_part(Price(650_000)),
         },
         Action::SetCalendar(Calendar {
             year: 2026,
@@ -245,11 +243,7 @@ fn registrars() -> Vec<(u8, Action)> {
         Action::SetCalendarTariff {
             tariff: TariffId(1),
             from,
-            prices: CalendarTariff::shanghai_2026(PriceParts {
-                moved: Price(576_289),
-                fixed: Price(57_849),
-            })
-            .expect("the prices are in bounds"),
+            prices: wattle_testkit::shanghai::of_2026(Price(576_289), Price(57_849)),
         },
         Action::SetTerms { from, terms },
         Action::SetFactor { from, factor },

@@ -58,7 +58,7 @@ impl Simulation {
             .max_by_key(|ledger| ledger.size());
         let next = ledger.and_then(|ledger| {
             let workload = &mut self.clients.workload;
-            workload.next_for(ledger.state(), self.now_ms, time, is_promised)
+            workload.next(ledger.state(), self.now_ms, time, is_promised)
         });
         self.take_registered();
         match next {

@@ -159,7 +159,8 @@ impl Interpreter {
             },
             ..genesis_body("scenario", first, self.keyring.offices(), nodes)
         };
-        let genesis = Genesis::sign(&body, &registrar).map_err(|error| error.to_string())?;
+        let genesis =
+            Genesis::sign(&body, &[], None, &registrar).map_err(|error| error.to_string())?;
         let now = first.start().minus_millis(BEFORE_MS);
         Ok(SoloPark::found(self.keyring.clone(), &genesis, now))
     }

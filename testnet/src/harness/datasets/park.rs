@@ -5,27 +5,12 @@
 //! need power, and an evening leaves nearly everyone in need. The prices are plausible ones for
 //! Shanghai.
 
-mod compat;
-
-use wattle_defaults::park::TERMS;
 use wattle_market::point::{BuildingId, PointId};
-use wattle_market::units::{Price, WattHours};
+use wattle_market::units::WattHours;
 
 use crate::harness::dispatch::{Battery, ServedDemand};
 use crate::harness::profile::RatedPower;
 use crate::harness::strategy::Strategy;
-
-#[allow(deprecated)]
-pub use compat::RETAIL_FLAT;
-
-/// The feed-in price for solar generation: Shanghai's coal benchmark price, 0.4155 CNY/kWh.
-pub const FEED_IN: Price = TERMS.feed_in;
-
-/// What the grid pays for anything else, such as battery energy: an assumption, 0.30 CNY/kWh.
-pub const EXPORT: Price = TERMS.export;
-
-/// The wheeling charge that the receiver of park energy pays: an assumption, 0.05 CNY/kWh.
-pub const WHEELING: Price = TERMS.wheeling;
 
 /// The five buildings, each of which runs a node.
 pub const BUILDINGS: [(BuildingId, &str); 5] = [

@@ -8,9 +8,6 @@ pub mod year;
 use jiff::civil::Date;
 use wattle_market::units::WattHours;
 
-/// Attribution, licence and list of changes of the bundled data.
-pub const NOTICE: &str = include_str!("../../../datasets/simbench/SOURCE.md");
-
 /// Quarter hours in a day. Neither bundled span contains a change of the clock.
 pub const INTERVALS_PER_DAY: usize = 96;
 

@@ -12,8 +12,7 @@ use wattle_agent::prelude::*;
 use wattle_agent::sales::{Demand, Ratings, Sales};
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::settlement::{
-    ForwardPosition, MeteredEnergy, ParkTerms, PointInput, PointTerms, PoolRule, Settlement,
-    settle_by,
+    ForwardPosition, MeteredEnergy, ParkTerms, PointInput, PointTerms, PoolRule, Settlement, settle,
 };
 
 use super::bundled_year;
@@ -94,7 +93,7 @@ impl Week<'_> {
             has_one_connection: false,
         };
         let terms = self.terms.with_export_price_cap([terms.retail], false);
-        settle_by(rule, &terms, &points.collect()).unwrap()
+        settle(rule, &terms, &points.collect()).unwrap()
     }
 
     /// The operator's cost in CNY, after a week with an idle battery. `battery` returns an

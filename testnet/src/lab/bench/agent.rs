@@ -17,9 +17,6 @@ use wattle_market::tariff::calendar::PriceRange;
 use crate::harness::datasets::simbench::year::{ONE_PER_UNIT, QUARTERS, Year};
 use crate::harness::drive::in_parallel;
 
-#[doc(hidden)]
-pub use crate::lab::compat::bench_agent::Judged;
-
 const HOURS_AHEAD_OF_UTC: u64 = 8;
 /// 2016-01-01 00:00 in Shanghai.
 const FIRST: DeliveryInterval = DeliveryInterval(1_451_606_400 / 900 - HOURS_AHEAD_OF_UTC * 4);

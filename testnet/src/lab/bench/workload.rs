@@ -193,11 +193,6 @@ impl Workload {
         })
     }
 
-    /// The operations that are timed.
-    pub fn timed(&self) -> &[Operation] {
-        &self.operations[self.prefill..]
-    }
-
     /// The lowest and the highest price of an order.
     pub fn prices(&self) -> (u32, u32) {
         let orders = self.operations.iter();

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::io::{self, Write};
 use std::time::Duration;
 
-use crate::lab::chaos::{ChaosSettings, enter, run_campaign};
+use crate::lab::chaos::{self, ChaosSettings, enter};
 
 use crate::harness::command::{Failure, in_park_folder, this_program};
 use crate::lab::commands::ChaosArgs;
@@ -38,7 +38,7 @@ pub(crate) fn run(args: &ChaosArgs) -> Result<(), Failure> {
         let seed = args.seed;
         let logs = folder.display();
         let hint = format!("seed {seed}; the nodes' logs are in {logs}");
-        run_campaign(folder, &settings, args.faults, &say).map_err(|error| error.context(hint))
+        chaos::run(folder, &settings, args.faults, &say).map_err(|error| error.context(hint))
     })?;
     let faults: Vec<String> = figures
         .faults

@@ -355,7 +355,8 @@ impl DayPark {
             },
             ..genesis_body("nightly", FIRST, keyring.offices(), nodes)
         };
-        let genesis = Genesis::sign(&body, &registrar).map_err(|error| error.to_string())?;
+        let genesis =
+            Genesis::sign(&body, &[], None, &registrar).map_err(|error| error.to_string())?;
         let now = FIRST.start().minus_millis(3_600_000);
         let park = SoloPark::found(keyring.clone(), &genesis, now);
         Ok(Self { keyring, park })

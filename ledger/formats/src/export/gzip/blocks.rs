@@ -72,12 +72,6 @@ fn compress_as(layout: &Layout, bytes: &[u8]) -> Vec<u8> {
     .concat()
 }
 
-/// A part of a file's content, which no checksum covers. `None` if the file is damaged, or is not
-/// from [`compress_blocks`].
-pub fn read_range(packed: &[u8], range: Range<usize>) -> Option<Vec<u8>> {
-    RangeReader::default().read(packed, range)
-}
-
 /// Keeps its decompressor between reads, because creating one costs more than a block.
 #[derive(Debug)]
 pub struct RangeReader(Decompress);
@@ -89,7 +83,8 @@ impl Default for RangeReader {
 }
 
 impl RangeReader {
-    /// The same as [`read_range`].
+    /// A part of a file's content, which no checksum covers. `None` if the file is damaged, or is not
+    /// from [`compress_blocks`].
     pub fn read(&mut self, packed: &[u8], range: Range<usize>) -> Option<Vec<u8>> {
         let (header, rest) = packed.split_first_chunk::<TABLE>()?;
         let layout = [CURRENT, LEGACY]
@@ -145,8 +140,8 @@ mod tests {
             }
         }
 
-        assert_eq!(read_range(&packed, 39_000..40_001), None);
-        assert_eq!(read_range(&compress(&bytes), 0..1), None);
+        assert_eq!(RangeReader::default().read(&packed, 39_000..40_001), None);
+        assert_eq!(RangeReader::default().read(&compress(&bytes), 0..1), None);
         packed[TABLE] ^= 1;
         assert!(decompress(&packed, bytes.len()).is_err());
     }

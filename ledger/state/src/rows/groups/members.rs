@@ -65,11 +65,6 @@ impl<V> Members<V> {
         self.decoded.get()
     }
 
-    /// The number of rows, without caching them.
-    pub(super) fn count(&self) -> usize {
-        self.cached().map_or_else(|| self.decode().len(), Vec::len)
-    }
-
     /// A copy of the rows, without caching them.
     pub(super) fn copy(&self) -> DecodedRows<V>
     where

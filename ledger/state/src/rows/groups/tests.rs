@@ -60,7 +60,6 @@ proptest! {
         let grouped = |rows: Vec<(Key, &i64)>| -> Vec<(Key, i64)> {
             rows.into_iter().map(|(key, value)| (key, *value)).collect()
         };
-        prop_assert_eq!(groups.len(), table.len());
         prop_assert_eq!(grouped(groups.iter().collect()), plain(table.iter().collect()));
         let from = ends.0.min(ends.1);
         let to = ends.0.max(ends.1);

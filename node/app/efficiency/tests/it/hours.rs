@@ -95,7 +95,10 @@ fn stated_opening_hours_decide_whether_saturday_load_counts_as_idle() {
         "Mon-Fri 00:00-08:00,18:00-24:00; Sat-Sun 00:00-24:00"
     );
     let mut text = Vec::new();
-    report.document().write_text(&mut text).unwrap();
+    report
+        .document(&Default::default(), None, |_, _| ())
+        .write_text(&mut text)
+        .unwrap();
     assert!(
         String::from_utf8(text)
             .unwrap()

@@ -180,7 +180,10 @@ fn ongoing_waste_is_reported_until_it_is_acknowledged() {
             "{share}"
         );
         let mut page = Vec::new();
-        report.document().write_html(&mut page).unwrap();
+        report
+            .document(&Default::default(), None, |_, _| ())
+            .write_html(&mut page)
+            .unwrap();
         assert!(
             weeks > 30
                 || String::from_utf8(page)

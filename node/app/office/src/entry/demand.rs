@@ -8,9 +8,6 @@ use super::{CheckedForm, Form, Input, InputKind, frozen, kw, text};
 use crate::checklist::Month;
 use crate::{Fields, Park, Records, plan};
 
-#[allow(deprecated)]
-pub use super::compat::demand_form as form;
-
 /// The form.
 pub fn check(
     point: &Point,

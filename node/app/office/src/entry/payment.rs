@@ -8,9 +8,6 @@ use super::{CheckedForm, Form, Input, InputKind, text, yuan};
 use crate::plan::payment::{PaymentRequest, deposits_numbered, receive};
 use crate::{Fields, Park, Records};
 
-#[allow(deprecated)]
-pub use super::compat::payment_form as form;
-
 /// The form.
 pub fn check(
     customers: &[Customer],

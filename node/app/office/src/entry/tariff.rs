@@ -23,9 +23,6 @@ use wattle_words::{amount, shown};
 use super::{CheckedForm, Form, Input, InputKind};
 use crate::{Fields, Park, Records};
 
-#[allow(deprecated)]
-pub use super::compat::tariff_form as form;
-
 /// The start of next month, and the version of each of the park's tariffs that would apply then.
 pub fn upcoming(park: Park<'_>) -> (DeliveryInterval, BTreeMap<TariffId, &RegisteredTariff>) {
     let from = park.now.last_of_month(park.offset()).next();

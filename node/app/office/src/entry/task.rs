@@ -23,8 +23,6 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_words::moment;
 
 use super::checked::Submission;
-#[allow(deprecated)]
-pub use super::compat::{delegate, reopen, task_form as form};
 use super::{CheckedForm, Form, Input, InputKind, tariff, text};
 use crate::checklist::Month;
 use crate::plan::correction::{Correction, CorrectionPlan};

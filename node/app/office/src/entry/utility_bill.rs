@@ -22,9 +22,6 @@ use crate::plan::{Refusal, pass_on, utility_lines};
 use crate::{Fields, Park, Records, utility_bill};
 pub(super) use choices::waiting_choices;
 
-#[allow(deprecated)]
-pub use super::compat::utility_bill_form as form;
-
 /// The field names of a bill's optional items.
 const ITEMS: [&str; 3] = ["power_factor", "overrun", "exports"];
 

@@ -11,10 +11,8 @@ mod restart;
 mod setup;
 
 pub(crate) use opening::billed_from_zero;
-pub use opening::{MissingOpening, Opening, missing_openings};
+pub use opening::{MissingOpening, Opening};
 pub use questions::{Answers, LastRegister, Question, Subject, questions};
-
-use std::collections::BTreeMap;
 
 use tr::tr;
 use wattle_client::api::GatewayMeter;
@@ -34,38 +32,9 @@ use opening::{Openings, opening_doubt};
 /// Binds each listed meter to the gateway's key. A repeated plan has only what is still missing.
 ///
 /// # Errors
-/// If a listed meter measures something else than the gateway's.
+/// If a listed meter measures something else than the gateway's, if an answer cannot be that
+/// meter's, or if one is missing without which a meter would be billed wrongly or silenced.
 pub fn plan(
-    meters: &[GatewayMeter],
-    park: Park<'_>,
-    records: &dyn Records,
-) -> Result<Plan, Refusal> {
-    plan_with(meters, &Answers::default(), park, records)
-}
-
-/// The same, with the office's answers to [`missing_openings`].
-///
-/// # Errors
-/// Those of [`plan_with`].
-pub fn plan_with_openings(
-    meters: &[GatewayMeter],
-    openings: &BTreeMap<MeterId, Opening>,
-    park: Park<'_>,
-    records: &dyn Records,
-) -> Result<Plan, Refusal> {
-    let answers = Answers {
-        openings: openings.clone(),
-        ..Answers::default()
-    };
-    plan_with(meters, &answers, park, records)
-}
-
-/// The same, with the office's answers to [`questions()`].
-///
-/// # Errors
-/// Those of [`plan`], an answer that cannot be that meter's, and a missing one without which a
-/// meter would be billed wrongly or silenced.
-pub fn plan_with(
     meters: &[GatewayMeter],
     answers: &Answers,
     park: Park<'_>,

@@ -62,15 +62,6 @@ impl Warning {
     }
 }
 
-/// The same as [`problems()`] for a caller who knows of no unsigned work. It is empty without a
-/// reconciliation.
-pub fn warnings(draft: &DraftMonth, review: Review<'_>, park: Park<'_>) -> Vec<Warning> {
-    let all = review
-        .reconciliation
-        .map(|_| problems(draft, review, Unsigned::default(), park));
-    all.unwrap_or_default()
-}
-
 /// What a draft says besides its flags and checks: the remarks on its prices, and the other
 /// `problems` of its inputs.
 pub fn input_remarks(

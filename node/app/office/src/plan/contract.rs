@@ -11,9 +11,6 @@ use wattle_market::units::Price;
 use super::{Plan, Refusal};
 use crate::{Park, Period};
 
-#[allow(deprecated)]
-pub use super::compat::offer;
-
 /// A plant owner's proposal.
 #[derive(Debug, Clone)]
 #[non_exhaustive]

@@ -43,10 +43,6 @@ use wattle_market::interval::DeliveryInterval;
 
 use super::{Doubt, DoubtCode, Plan};
 
-#[cfg(feature = "correction")]
-#[doc(hidden)]
-pub use crate::compat::plan_correction::Earlier;
-
 /// The evidence of these notes in order. A correction that was repeated after another one appears
 /// again.
 pub fn sequence<'a>(notes: impl IntoIterator<Item = &'a Note>) -> Vec<Hash> {

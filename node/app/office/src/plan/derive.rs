@@ -8,8 +8,6 @@
 mod bands;
 mod planned;
 
-#[allow(deprecated)]
-pub use super::compat::missing;
 pub(crate) use bands::{left_behind, tariff_at};
 pub(crate) use planned::complete;
 

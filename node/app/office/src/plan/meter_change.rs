@@ -16,9 +16,6 @@ use super::{Doubt, DoubtCode, Plan, Refusal};
 
 use crate::{Park, Records, directory};
 
-#[allow(deprecated)]
-pub use super::compat::meter_change_plan as plan;
-
 /// What one of the two meters displayed: its total, and any time-of-use registers.
 pub type Registers = (WattHours, Option<[WattHours; BANDS]>);
 

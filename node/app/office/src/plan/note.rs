@@ -19,9 +19,6 @@ use wattle_words::shown;
 use super::{Doubt, DoubtCode, Plan, Refusal};
 use crate::Park;
 
-#[allow(deprecated)]
-pub use super::compat::issue;
-
 /// A note of one line, whose amount the office has calculated itself.
 #[derive(Debug, Clone)]
 #[non_exhaustive]

@@ -24,9 +24,6 @@ use wattle_words::shown;
 use super::{Doubt, DoubtCode, Plan, Refusal};
 use crate::Park;
 
-#[allow(deprecated)]
-pub use super::compat::{block, change, place, suggested_limit};
-
 /// Who orders, as far as that is known.
 #[derive(Debug, Clone, Copy)]
 #[non_exhaustive]

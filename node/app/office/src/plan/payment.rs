@@ -14,9 +14,6 @@ use wattle_words::shown;
 use super::{Doubt, DoubtCode, Plan, Refusal};
 use crate::Park;
 
-#[allow(deprecated)]
-pub use super::compat::deposit;
-
 /// How long after its value date a payment may have been entered by hand.
 pub(crate) const TYPING_DELAY_DAYS: i64 = 14;
 

@@ -16,9 +16,6 @@ use super::payment::PaymentRequest;
 use super::{Plan, Refusal};
 use crate::{Park, directory};
 
-#[allow(deprecated)]
-pub use super::compat::payout_plan as plan;
-
 /// Plans a payout to a participant.
 pub fn pay(request: &PaymentRequest, park: Park<'_>) -> Result<Plan, Refusal> {
     let mut plan = request.preview(park)?;

@@ -19,9 +19,6 @@ use crate::readings::Converted;
 use crate::readings::demand::{DemandRegister, Status};
 use crate::{Park, Records, directory};
 
-#[allow(deprecated)]
-pub use super::compat::{reading_plan as plan, reading_review as review};
-
 /// What a meter displayed, without its ratio.
 #[derive(Debug, Clone)]
 #[non_exhaustive]

@@ -37,9 +37,6 @@ pub use download::{current, example};
 pub use read_mode::ReadMode;
 pub(crate) use registrations::line_numbers;
 
-#[doc(hidden)]
-pub use crate::compat::plan_tenants::Planned;
-
 /// What the planner needs besides the list and the registry.
 pub trait Sources {
     /// The first interval of a typed date or time.

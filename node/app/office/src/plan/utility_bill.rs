@@ -19,9 +19,6 @@ use super::{Doubt, DoubtCode, Plan, utility_lines};
 use crate::utility_bill::{items, unallocated};
 use crate::{Park, Records};
 
-#[allow(deprecated)]
-pub use super::compat::utility_bill_plan as plan;
-
 /// Other average prices, in micro-yuan per kWh, suggest a slipped decimal point.
 const USUAL_PRICES: std::ops::RangeInclusive<i64> = 200_000..=3_000_000;
 /// The usual charges in percent of the main meter's energy at tariff prices.

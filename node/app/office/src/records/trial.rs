@@ -35,17 +35,8 @@ pub struct Drafting<'a> {
 
 /// Performs the steps as the ledger would at `now`. Unless they are routine or rejected, this also
 /// performs what follows from them, and costs two drafts.
+/// `drafting` may supply a draft that is at hand, and reports the progress.
 pub fn trial(
-    (ledger, park): (&Ledger, Park<'_>),
-    now: Timestamp,
-    steps: &[(Role, &Action)],
-    impact: Impact,
-) -> Trial {
-    trial_with(ledger, park, now, steps, impact, Drafting::default())
-}
-
-/// Like [`trial`], but with a draft that is at hand, or a report of the progress.
-pub fn trial_with(
     ledger: &Ledger,
     park: Park<'_>,
     now: Timestamp,

@@ -94,8 +94,7 @@ fn review(
     offers: &[GatewayMeter],
     answers: &Answers,
 ) -> Result<Reviewed, Refusal> {
-    let plan =
-        office.at_counter(|park, records| adoption::plan_with(offers, answers, park, records));
+    let plan = office.at_counter(|park, records| adoption::plan(offers, answers, park, records));
     Ok(office.desk().review(plan?))
 }
 

@@ -32,7 +32,7 @@ pub(crate) fn park_of(setup: Vec<Action>, columns: &str, rows: &str) -> Office {
         "\nparticipant,building,connection,meter,asset,register (kWh),mode,profile{columns}\n\
          {rows}\npark-operator,,2MW,main-import,MAIN,0,periodic,flat\n"
     );
-    let list = Parsed::of(Kind::Tenants, file.as_bytes(), 480);
+    let list = Parsed::of(Kind::Tenants, file.as_bytes(), 480, None);
     let desk = office.desk();
     let fields = task::list_fields(&list.rows, desk.park()).with("from", "2026-11-01");
     let reviewed = accepted(task::check(&fields, desk.park(), &mut desk.records()).unwrap());

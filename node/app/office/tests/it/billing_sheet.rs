@@ -158,7 +158,11 @@ impl Office {
     pub(crate) fn compare(&mut self, uploaded: &Uploaded) -> Comparison {
         let (_, reconciled) = self.oldest_draft();
         let desk = self.desk();
-        let draft = draft::calculate(self.state(), Extent::default());
+        let draft = draft::review(
+            self.state(),
+            &self.state().clone().into_draft(),
+            Extent::default(),
+        );
         let amounts = uploaded.amounts.as_ref().unwrap();
         amounts.compare(
             (&draft, Some(&reconciled)),
@@ -356,6 +360,7 @@ fn tenant_list_adds_a_service_charge_to_its_price_or_asks() {
             wattle_office::upload::Kind::Tenants,
             request.as_bytes(),
             480,
+            None,
         );
         let asked = parsed.stop.map(|it| it.text).unwrap_or_default();
         assert!(asked.contains(question), "{columns}: {asked}");

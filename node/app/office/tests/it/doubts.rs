@@ -437,6 +437,7 @@ fn load_curve_is_compared_with_the_month_before_without_applying_the_ratio_again
             wattle_office::upload::Kind::Readings,
             file.as_bytes(),
             480,
+            None,
         );
         let desk = office.desk();
         let fields = wattle_office::upload::split(file.as_bytes()).0;

@@ -31,7 +31,8 @@ pub(crate) fn adopt(
         WattHours(kwh * 1_000),
         at("2026-12-02").start(),
     );
-    office.at_counter(|park, records| adoption::plan(&[offered], park, records))
+    office
+        .at_counter(|park, records| adoption::plan(&[offered], &Default::default(), park, records))
 }
 
 fn fen(office: &Office, tenant: ParticipantId, month: &str) -> i64 {
@@ -125,7 +126,7 @@ fn open_at(office: &Office, meters: &[GatewayMeter], opening: Opening) -> Result
     let mut answers = adoption::Answers::default();
     answers.openings.insert(MeterId(1), opening);
     answers.ratios.insert(MeterId(1), Ratio::ONE);
-    office.at_counter(|park, records| adoption::plan_with(meters, &answers, park, records))
+    office.at_counter(|park, records| adoption::plan(meters, &answers, park, records))
 }
 
 #[test]
@@ -134,9 +135,12 @@ fn adopted_meter_is_billed_from_the_stated_opening_register() {
     let stated = Opening::Stated(WattHours(43_800_000));
     for (opening, kwh) in [(stated, 3_720), (Opening::Unknown, 2_520)] {
         let (mut office, meters) = warehouse();
-        let missing =
-            office.at_counter(|park, records| adoption::missing_openings(&meters, park, records));
-        assert_eq!(missing.len(), 1);
+        let asked = office.at_counter(|park, records| {
+            adoption::questions(&meters, &Default::default(), park, records)
+        });
+        let is_opening =
+            |question: &&adoption::Question| matches!(question.subject, adoption::Subject::Opening);
+        assert_eq!(asked.iter().filter(is_opening).count(), 1);
 
         let reviewed = office
             .desk()
@@ -156,7 +160,8 @@ fn adopted_meter_is_billed_from_the_stated_opening_register() {
 #[test]
 fn blank_opening_register_stops_the_adoption_and_then_the_approval_until_it_is_stated() {
     let (mut office, meters) = warehouse();
-    let plan = office.at_counter(|park, records| adoption::plan(&meters, park, records));
+    let plan = office
+        .at_counter(|park, records| adoption::plan(&meters, &Default::default(), park, records));
     let reviewed = office.desk().review(plan.unwrap());
     let [_ratio, doubt] = reviewed.doubts() else {
         panic!("{:?}", reviewed.doubts());

@@ -49,6 +49,7 @@ fn list(office: &mut Office, file: &str, from: &str) -> Vec<Doubt> {
         Kind::Tenants,
         format!("\n{file}").as_bytes(),
         UTC_OFFSET_MINUTES,
+        None,
     );
     let reviewed = office.at_counter(|park, records| {
         let fields = task::list_fields(&list.rows, park)

@@ -158,6 +158,7 @@ impl Office {
             Kind::Tenants,
             format!("\n{TENANTS}").as_bytes(),
             UTC_OFFSET_MINUTES,
+            None,
         );
         let desk = office.desk();
         let fields = task::list_fields(&list.rows, desk.park()).with("from", "2026-10-01T00:00");
@@ -487,6 +488,7 @@ pub(crate) fn plan_with_answers(
         Kind::Readings,
         format!("\n{file}").as_bytes(),
         UTC_OFFSET_MINUTES,
+        None,
     );
     assert!(parsed.stop.is_none(), "{:?}", parsed.stop);
     let confirmed = parsed
@@ -531,7 +533,7 @@ impl OfficeView<'_> {
         let state = self.office.driver.ledger.state();
         records.drafts = &self
             .draft
-            .get_or_init(|| draft::calculate(state, Extent::default()))
+            .get_or_init(|| draft::review(state, &state.clone().into_draft(), Extent::default()))
             .months;
         records
     }
@@ -553,6 +555,7 @@ impl OfficeView<'_> {
             Kind::Tenants,
             format!("\n{file}").as_bytes(),
             UTC_OFFSET_MINUTES,
+            None,
         );
         assert!(list.stop.is_none(), "{:?}", list.stop);
         let more = Fields::decode(query.as_bytes());
@@ -709,8 +712,12 @@ impl OfficeView<'_> {
     pub(crate) fn closing_statement(&self, name: &str) -> (Document, Vec<Bill>) {
         let park = self.park();
         let customer = self.customers.iter().find(|it| it.name == name).unwrap();
-        let draft =
-            draft::calculate(self.office.state(), Extent::default()).of_participant(customer.id);
+        let draft = draft::review(
+            self.office.state(),
+            &self.office.state().clone().into_draft(),
+            Extent::default(),
+        )
+        .of_participant(customer.id);
         let bills = draft.months.iter().filter_map(|month| {
             let source = BillSource::select(customer, month.status.month, Some(&draft), park)?;
             source.bill(None, park)

@@ -20,7 +20,7 @@ use super::office::{MILL, Office, SHOP, SHOP_METER, accepted, at, uniform};
 
 fn parse(kind: Kind, answers: &[&str], file: &str) -> Parsed {
     let request = format!("{}\n{file}", &fields(answers).address("")[1..]);
-    Parsed::of(kind, request.as_bytes(), 480)
+    Parsed::of(kind, request.as_bytes(), 480, None)
 }
 
 fn fields(answers: &[&str]) -> Fields {

@@ -12,7 +12,9 @@ use std::ops::Range;
 
 use wattle_defaults::park::UTC_OFFSET_MINUTES;
 use wattle_formats::bill::{Bill, LineKind, Section};
-use wattle_formats::books::{BillException, Booking, CheckOutcome, Reconciliation};
+use wattle_formats::books::{
+    BillException, Booking, CheckOutcome, Observed, ParkFigures, Reconciliation,
+};
 use wattle_formats::derived::Fact;
 use wattle_formats::edition::{EDITIONS, REGISTER_RULES};
 use wattle_formats::entry::Entry;
@@ -161,13 +163,10 @@ fn green_share(clerk: &Clerk<'_>, draft: &MonthDraft, reconciled: &Reconciliatio
         UTC_OFFSET_MINUTES,
         draft.first,
     );
-    let has_estimates = !reconciled.solar.as_ref().unwrap().consumption.is_measured();
-    reconciled
-        .solar
-        .as_ref()
-        .unwrap()
-        .correct(&mut sums.park, has_estimates);
-    sums.park.green as f64 / sums.park.used as f64
+
+    let figures = ParkFigures::of_month(Some(reconciled), Observed::Estimated(sums.park), None);
+    let share_bp = figures.green_share_bp().value();
+    share_bp.expect("the share is known") as f64 / 1e4
 }
 
 fn compare(

@@ -8,6 +8,7 @@ fn parse(kind: Kind, fields: &Fields, file: &str) -> Parsed {
         kind,
         format!("{}\n{file}", &fields.address("")[1..]).as_bytes(),
         480,
+        None,
     )
 }
 

@@ -15,7 +15,12 @@ use super::bills::{Random, seeds};
 use super::office::Office;
 
 pub(super) fn preview(office: &Office, file: &str, query: &str) -> Row {
-    let mut parsed = Parsed::of(Kind::Readings, format!("{query}\n{file}").as_bytes(), 480);
+    let mut parsed = Parsed::of(
+        Kind::Readings,
+        format!("{query}\n{file}").as_bytes(),
+        480,
+        None,
+    );
     assert!(parsed.stop.is_none(), "{file}: {:?}", parsed.stop);
     let fields = Fields::decode(query.as_bytes());
     office

@@ -14,9 +14,6 @@ use super::{amount, facts, listing, message, name, page, sentence};
 use crate::frame::Content;
 use crate::ui::{self, Icon, Tone};
 
-#[allow(deprecated)]
-pub use super::compat::arrears;
-
 /// A closed month's bills, with a choice of the `closed` months and links to the `drafts`.
 pub fn list(
     list: Option<&BillList>,

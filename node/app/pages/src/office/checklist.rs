@@ -16,7 +16,7 @@ use wattle_office::first_day::FirstDay;
 use wattle_office::plan::approval::{self, Review, Unsigned};
 use wattle_office::plan::pass_on;
 use wattle_office::{Fields, Park};
-use wattle_reports::alerts::{Alert, Kind};
+use wattle_reports::alerts::{Alert, Event, Kind};
 use wattle_reports::payment::Date;
 use wattle_words::shown;
 
@@ -58,22 +58,8 @@ struct Step {
 
 impl Checklist<'_> {
     /// Renders the page. The month's reconciliation adds to its warnings.
-    pub fn render(&self, reconciled: Option<&Reconciliation>, fields: &Fields) -> Content {
-        self.render_with(reconciled, &[], fields)
-    }
-
-    /// The same with the faults of the park's machines.
-    pub fn render_with(
-        &self,
-        reconciled: Option<&Reconciliation>,
-        faults: &[Fault],
-        fields: &Fields,
-    ) -> Content {
-        self.render_from(None, reconciled, faults, fields)
-    }
-
-    /// The same, with the steps that only a new park has.
-    pub fn render_from(
+    /// `first_day` adds the steps that only a new park has.
+    pub fn render(
         &self,
         first_day: Option<FirstDay>,
         reconciled: Option<&Reconciliation>,
@@ -122,7 +108,7 @@ impl Checklist<'_> {
                 ul.rows {}
                 button.secondary { (tr!("I have dealt with them")) }
             }
-            @for alert in self.alerts.iter().filter(|it| it.unsigned_month().is_some()) {
+            @for alert in self.alerts.iter().filter(|it| matches!(it.event, Event::Unsigned(_))) {
                 div data-unsigned { (super::message(Tone::Warn, &alert.text())) }
             }
             div.cards.uneven {

@@ -27,9 +27,6 @@ use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Icon, Tone};
 
-#[allow(deprecated)]
-pub use super::compat::page;
-
 /// More differences than this are folded.
 const DIFFERENCES_VISIBLE: usize = 8;
 
@@ -54,25 +51,8 @@ impl Drafted {
     }
 }
 
-/// The same as [`render_with`] for a caller who knows of no unsigned work.
+/// Renders the page. The field `reviewed` holds the fingerprint of the draft that the user saw.
 pub fn render(
-    month: (LocalMonth, &Drafted),
-    review: Review<'_>,
-    customers: &[Customer],
-    fields: &Fields,
-    park: Park<'_>,
-) -> Content {
-    render_with(
-        month,
-        (review, Unsigned::default()),
-        customers,
-        fields,
-        park,
-    )
-}
-
-/// The field `reviewed` holds the fingerprint of the draft that the user saw.
-pub fn render_with(
     (month, drafted): (LocalMonth, &Drafted),
     (review, unsigned): (Review<'_>, Unsigned<'_>),
     customers: &[Customer],

@@ -1,7 +1,5 @@
 //! A form and its review. The review is repeated on current data just before signing.
 
-mod compat;
-
 use maud::{Markup, html};
 use tr::tr;
 use wattle_market::interval::LocalMonth;
@@ -14,8 +12,6 @@ use super::{facts, hidden, message, sentence};
 use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Tone};
-#[allow(deprecated)]
-pub use compat::{page, tariffs};
 
 const DRAFT: &str = "/office/draft";
 

@@ -51,7 +51,8 @@ pub fn offline(alerts: &[Alert], fields: &Fields) -> Content {
     let owner = |alert: &Alert| alert.tenant.clone().unwrap_or_else(|| tr!("Main meter"));
     let rows = |rows: &[&Alert]| {
         html! { ul.rows.tasks { @for alert in rows {
-            @if let Event::MeterOffline(it) = &alert.event { li data-meter=(it.meter) {
+            @if let Event::MeterOffline(it) | Event::OffGrid(it) = &alert.event {
+            li data-meter=(it.meter) {
                 div { b { (name(&owner(alert))) } span.soft { (name(&alert.text())) } }
                 a.button.secondary.small href={ "/office/meters/read?meter=" (it.meter) } {
                     (tr!("Enter a reading"))

@@ -22,9 +22,6 @@ use crate::frame::Content;
 use crate::sign::Sign;
 use crate::ui::{self, Icon, Tone};
 
-#[allow(deprecated)]
-pub use super::compat::payments_page as page;
-
 struct PaymentRow<'a> {
     entry: u64,
     participant: ParticipantId,

@@ -16,12 +16,7 @@ use crate::tenant::{back_link, content};
 use crate::ui::{self, Icon};
 
 /// The reminders for those customers who have an overdue amount.
-pub fn page(customers: &[Customer], today: Date) -> Content {
-    with_options(customers, &PaymentOptions::default(), today)
-}
-
-/// The same with the merchant code and the office's phone number.
-pub fn with_options(customers: &[Customer], options: &PaymentOptions, today: Date) -> Content {
+pub fn page(customers: &[Customer], options: &PaymentOptions, today: Date) -> Content {
     let dues = customers.iter().map(|it| (it, Dues::of(it, today)));
     let debtors = Vec::from_iter(dues.filter(|(_, dues)| dues.overdue > 0));
     let title = tr!("Payment reminders: {}", debtors.len());

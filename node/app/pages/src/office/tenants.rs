@@ -17,8 +17,6 @@ use super::{TASK, amount, bills, hidden, listing, name, saved, segments};
 use crate::frame::Content;
 use crate::ui::{self, Icon, Tone};
 
-#[allow(deprecated)]
-pub use super::compat::tenant_page as page;
 pub use super::corrections::corrections;
 
 const HERE: &str = "/office/tenants";
@@ -63,17 +61,6 @@ pub fn list(customers: &[Customer], alerts: &[Alert], fields: &Fields, park: Par
 }
 
 impl<'a> TenantRow<'a> {
-    pub(super) fn of_account(account: &'a Receivable) -> Self {
-        TenantRow {
-            id: account.participant,
-            name: &account.name,
-            account: Some(account),
-            points: Vec::new(),
-            meters: Vec::new(),
-            has_left: false,
-        }
-    }
-
     fn registered(
         tenant: &'a Participant,
         account: Option<&'a Receivable>,

@@ -2,7 +2,6 @@
 
 mod answers;
 mod bank;
-mod compat;
 mod grid;
 mod readings;
 pub mod sheet;
@@ -24,8 +23,6 @@ use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Tone};
 pub use bank::bank;
-#[allow(deprecated)]
-pub use compat::{readings, tenants};
 pub use grid::with_grid;
 pub use readings::reviewed_readings;
 

@@ -14,9 +14,6 @@ use crate::frame::Content;
 use crate::sign::Sign;
 use crate::ui::{self, Icon, Tone};
 
-#[allow(deprecated)]
-pub use super::compat::waiting_page as page;
-
 pub(super) const HERE: &str = "/office/waiting";
 
 /// The value of the field `saved` after a form was only put on this list.
@@ -43,20 +40,6 @@ pub(super) fn reason() -> String {
     )
 }
 
-/// The requests, and the notes that need a countersignature. `reopen` reviews a request, and
-/// `countersign` reviews a note's countersignature if this browser may sign it.
-pub fn list(
-    all: &[WaitingRequest],
-    reopen: &dyn Fn(&Request) -> Form,
-    notes: &[PendingNote],
-    countersign: &dyn Fn(&PendingNote) -> Option<Reviewed>,
-    fields: &Fields,
-    park: Park<'_>,
-) -> Content {
-    let others = OtherItems::default();
-    with_others(all, reopen, notes, countersign, &others, fields, park)
-}
-
 /// The items of `wattle sign` that no form has requested.
 #[derive(Debug, Default)]
 #[non_exhaustive]
@@ -71,8 +54,10 @@ pub struct OtherItems {
     pub derived: Vec<String>,
 }
 
-/// The same as [`list`], with everything else that `wattle sign` shows.
-pub fn with_others(
+/// The requests, and the notes that need a countersignature. `reopen` reviews a request, and
+/// `countersign` reviews a note's countersignature if this browser may sign it.
+/// `others` has everything else that `wattle sign` shows.
+pub fn list(
     all: &[WaitingRequest],
     reopen: &dyn Fn(&Request) -> Form,
     notes: &[PendingNote],

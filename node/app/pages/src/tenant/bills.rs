@@ -1,7 +1,5 @@
 //! The list of a tenant's bills, notes and payments, and a single bill.
 
-mod compat;
-
 use maud::{Markup, html};
 use tr::tr;
 use wattle_client::api::Registry;
@@ -18,9 +16,6 @@ use wattle_words::text::one_line;
 use super::{Links, amount, back_link, card_head, content, payment, pending};
 use crate::frame::Content;
 use crate::ui::{Icon, Tone, badge, empty, heading, icon};
-
-#[allow(deprecated)]
-pub use compat::list;
 
 /// The number of rows in a list before the rest is folded.
 const ROWS_VISIBLE: usize = 12;

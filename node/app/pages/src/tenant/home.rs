@@ -22,8 +22,6 @@ use wattle_words::text::one_line;
 
 use super::measured::HandReadings;
 use super::{Links, Stage, amount, bills, card_head, content, payment, pending};
-#[doc(hidden)]
-pub use crate::compat::home::{home, render, with_contracts};
 use crate::flow::{self, Flows};
 use crate::frame::Content;
 use crate::market::cheapest_hours;
@@ -31,7 +29,7 @@ use crate::ui::{Icon, Tone, badge, empty, heading, icon};
 
 /// The content of the page.
 #[derive(Debug)]
-pub struct Home {
+pub struct Home<'a> {
     /// The tenant's account.
     pub customer: Customer,
     /// Its balance and what is due.
@@ -62,12 +60,6 @@ pub struct Home {
     pub has_battery: bool,
     /// Whether automatic trading is off at one of the tenant's points.
     pub can_enroll: bool,
-}
-
-/// What the page shows of some tenants and parks only.
-#[derive(Debug, Default)]
-#[non_exhaustive]
-pub struct Details<'a> {
     /// These replace the estimated figures of hand-read meters.
     pub readings: Option<&'a HandReadings>,
     /// The disputes that the office has recently answered.
@@ -81,7 +73,7 @@ pub struct Details<'a> {
 }
 
 /// Renders the whole page.
-pub fn with_details(page: &Home, details: &Details<'_>) -> Content {
+pub fn render(page: &Home<'_>) -> Content {
     let customer = &page.customer;
     let links = Links(page.customer.id);
     let legal_name = Some(&*customer.party.legal_name).filter(|name| *name != customer.name);
@@ -96,14 +88,14 @@ pub fn with_details(page: &Home, details: &Details<'_>) -> Content {
         (heading(&customer.name, legal_name.unwrap_or_default(), html! {}))
         @if page.is_pending { (pending()) }
         div.cards.home {
-            (account(page, details, links))
-            (last_bill(page, details, links))
-            @if details.readings.is_none() {
-                (month(page, details.contracts, links))
+            (account(page, links))
+            (last_bill(page, links))
+            @if page.readings.is_none() {
+                (month(page, page.contracts, links))
                 (latest(page))
             }
         }
-        @for one in details.answered.iter().rev() { section data-dispute=(one.dispute.event) {
+        @for one in page.answered.iter().rev() { section data-dispute=(one.dispute.event) {
             details {
                 summary { (tr!("Your objection to {} is answered", month_name(one.dispute.month))) }
                 (crate::dispute::thread(one))
@@ -139,15 +131,15 @@ fn traded(figures: &[(String, String)], total: &Day, contracts: &[String]) -> Ma
 
 /// How the last bill changed, and what the tenant can do about the next. Hand-read meters have not
 /// measured this month yet, so their tenant sees that bill's trades.
-fn last_bill(page: &Home, details: &Details<'_>, links: Links) -> Markup {
+fn last_bill(page: &Home<'_>, links: Links) -> Markup {
     let customer = &page.customer;
     let last = customer
         .invoices
         .invoices
         .last()
         .filter(|_| !customer.is_landlord);
-    let hand_read = details.readings.map(|readings| readings.bill.as_ref());
-    let hours = cheapest_hours(details.prices);
+    let hand_read = page.readings.map(|readings| readings.bill.as_ref());
+    let hours = cheapest_hours(page.prices);
     let is_untimed = hours.len() > 1 && hand_read.flatten().is_some_and(Bill::has_estimated_hours);
 
     // The last bill is often exactly what is due, or the cost of a former tenant's last month.
@@ -172,15 +164,15 @@ fn last_bill(page: &Home, details: &Details<'_>, links: Links) -> Markup {
         }
         @if is_untimed { p.soft { (tr!("Your meter does not record the hours.")) } }
         @match hand_read {
-            Some(Some(bill)) => (traded(&bill.trading_figures(), &bill.usage(), details.contracts)),
-            Some(None) => (traded(&[], &Day::default(), details.contracts)),
+            Some(Some(bill)) => (traded(&bill.trading_figures(), &bill.usage(), page.contracts)),
+            Some(None) => (traded(&[], &Day::default(), page.contracts)),
             None => {}
         }
     } }
 }
 
-fn account(page: &Home, details: &Details<'_>, links: Links) -> Markup {
-    let is_hand_read = details.readings.is_some();
+fn account(page: &Home<'_>, links: Links) -> Markup {
+    let is_hand_read = page.readings.is_some();
     let credit = &page.credit;
     let summary = &page.summary;
     let has_credit = summary.is_prepaid && !page.customer.is_landlord && summary.shortfall() == 0;
@@ -196,7 +188,7 @@ fn account(page: &Home, details: &Details<'_>, links: Links) -> Markup {
     });
     let remittance = payment::Remittance {
         customer: &page.customer,
-        options: &details.payment_options,
+        options: &page.payment_options,
         amount: page.dues.outstanding,
         reference: &page.dues.reference,
     };
@@ -226,7 +218,7 @@ fn account(page: &Home, details: &Details<'_>, links: Links) -> Markup {
     } }
 }
 
-fn latest(page: &Home) -> Markup {
+fn latest(page: &Home<'_>) -> Markup {
     let watts = |energy: i64| Some(energy.saturating_mul(4));
     let flows = |load, solar, battery, grid| Flows {
         load_w: watts(load),
@@ -274,7 +266,7 @@ fn latest(page: &Home) -> Markup {
     } }
 }
 
-fn month(page: &Home, contracts: &[String], links: Links) -> Markup {
+fn month(page: &Home<'_>, contracts: &[String], links: Links) -> Markup {
     let cost = &page.cost;
     let period = page.month.period;
     let title = tr!("Cost in {}", period.name());

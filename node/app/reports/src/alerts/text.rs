@@ -8,62 +8,56 @@ use wattle_words::moment;
 use wattle_words::shown::{self, amount};
 use wattle_words::text::one_line;
 
-use super::topic::Topic;
-use super::{Alert, Correction, Event, OfflineMeter};
+use super::{AffectedMonth, Alert, Correction, Event, OfflineMeter};
 
 impl Alert {
     /// A heading in the current language.
     pub fn title(&self) -> String {
-        match self.topic() {
-            Topic::Unsigned { .. } => tr!("Signature needed"),
-            Topic::Changed { .. } => tr!("Changes to check"),
-            Topic::Publication => tr!("Public park totals"),
-            Topic::OffGrid(_) => tr!("Off the grid"),
-            Topic::SwitchOff { .. } => tr!("Switch-off test"),
-            Topic::Fault(_) => tr!("System fault"),
-            Topic::Plain(event) => match event {
-                Event::Arrears {
-                    overdue: Money::ZERO,
-                    ..
-                } => tr!("Account in arrears"),
-                Event::Arrears { .. } => tr!("Payment overdue"),
-                Event::LowBalance { .. } => tr!("Low balance"),
-                Event::MeterOffline(meter) if meter.is_hand_read => tr!("Meter reading overdue"),
-                Event::MeterOffline(meter) if meter.is_held => tr!("Meter held"),
-                Event::MeterOffline(_) => tr!("Meter offline"),
-                Event::BackupOverdue => tr!("Backup overdue"),
-                Event::Bill { .. } => tr!("New bill"),
-                Event::Correction(_) => tr!("Billing correction"),
-            },
+        match &self.event {
+            Event::Unsigned(_) => tr!("Signature needed"),
+            Event::Changed(_) => tr!("Changes to check"),
+            Event::Publication(_) => tr!("Public park totals"),
+            Event::OffGrid(_) => tr!("Off the grid"),
+            Event::SwitchOff { .. } => tr!("Switch-off test"),
+            Event::Fault { .. } => tr!("System fault"),
+            Event::Arrears {
+                overdue: Money::ZERO,
+                ..
+            } => tr!("Account in arrears"),
+            Event::Arrears { .. } => tr!("Payment overdue"),
+            Event::LowBalance { .. } => tr!("Low balance"),
+            Event::MeterOffline(meter) if meter.is_hand_read => tr!("Meter reading overdue"),
+            Event::MeterOffline(meter) if meter.is_held => tr!("Meter held"),
+            Event::MeterOffline(_) => tr!("Meter offline"),
+            Event::BackupOverdue => tr!("Backup overdue"),
+            Event::Bill { .. } => tr!("New bill"),
+            Event::Correction(_) => tr!("Billing correction"),
         }
     }
 
     /// The details on one line, in the current language.
     pub fn text(&self) -> String {
-        match self.topic() {
-            Topic::Unsigned { month } => tr!(
+        one_line(&self.details())
+    }
+
+    fn details(&self) -> String {
+        match &self.event {
+            Event::Unsigned(AffectedMonth { month, .. }) => tr!(
                 "Prices, hours or readings of {} wait for the registrar's signature. Run wattle \
                  sign before the month closes, or its bills will be wrong.",
                 month
             ),
-            Topic::Changed { month } => tr!(
+            Event::Changed(AffectedMonth { month, .. }) => tr!(
                 "Bills or checks of {} are unusual after changes in a browser. The treasurer \
                  should run wattle sign to see them.",
                 month
             ),
-            Topic::Publication => tr!(
+            Event::Publication(_) => tr!(
                 "Visitors now see the park's rounded totals, which include your plant's \
                  generation. Your consumption stays private."
             ),
-            Topic::OffGrid(meter) => one_line(&self.offline(meter)),
-            Topic::SwitchOff { text, .. } => one_line(text),
-            Topic::Fault(fault) => fault_text(&fault),
-            Topic::Plain(event) => one_line(&self.event_text(event)),
-        }
-    }
-
-    fn event_text(&self, event: &Event) -> String {
-        match event {
+            Event::SwitchOff { text, .. } => text.clone(),
+            Event::Fault { fault } => fault_text(fault),
             Event::Arrears {
                 owed,
                 overdue: Money::ZERO,
@@ -95,7 +89,7 @@ impl Alert {
                     days_left
                 )
             }
-            Event::MeterOffline(meter) => self.offline(meter),
+            Event::MeterOffline(meter) | Event::OffGrid(meter) => self.offline(meter),
             Event::BackupOverdue => tr!(
                 "The ledger has not been backed up for over an hour. Ask the operator to run \
                  wattle doctor."

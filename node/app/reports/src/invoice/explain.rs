@@ -1,7 +1,7 @@
 //! How each line of a bill is calculated, and which intervals contribute to it.
 
 use tr::tr;
-use wattle_client::api::{Invoice, Registry};
+use wattle_client::api::Registry;
 use wattle_formats::bill::{LineKind, Section};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Money;
@@ -166,11 +166,6 @@ impl Item {
 }
 
 impl Bill {
-    /// The ledger's invoice, or its draft.
-    pub fn invoice(&self) -> &Invoice {
-        &self.invoice
-    }
-
     /// Whether the month is not closed yet.
     pub fn is_draft(&self) -> bool {
         self.draft.is_some()

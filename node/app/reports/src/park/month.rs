@@ -23,17 +23,8 @@ pub struct MonthFlows {
 
 impl MonthFlows {
     /// A bill gives only what crossed its tenant's connection, and the `changes` restate that.
+    /// The `landlord`'s own meters reveal no tenant.
     pub fn new(
-        figures: &ParkFigures,
-        account: &SolarAccount,
-        bills: &[Bill],
-        changes: &[Restatement],
-    ) -> MonthFlows {
-        MonthFlows::with_landlord(figures, account, bills, changes, None)
-    }
-
-    /// The same if the landlord is known, whose own meters reveal no tenant.
-    pub fn with_landlord(
         figures: &ParkFigures,
         account: &SolarAccount,
         bills: &[Bill],

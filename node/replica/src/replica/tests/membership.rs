@@ -388,7 +388,7 @@ fn snapshot_whose_roster_differs_from_its_ledger_prevents_startup() {
     let mut durable = node.durable;
     let start = |durable: &Durable| {
         let config = registered(&registration, frequent_snapshots(3, id));
-        Replica::new(config, durable.clone()).err()
+        Replica::new(config, durable.clone(), Default::default()).err()
     };
     assert!(start(&durable).is_none());
     let snapshot = durable.snapshot.as_mut().unwrap();
@@ -451,7 +451,7 @@ fn new_node_needs_its_own_registration_to_start() {
             registration,
             ..config(3, 4)
         };
-        Replica::new(config, Durable::default()).err()
+        Replica::new(config, Durable::default(), Default::default()).err()
     };
     let unknown = |refusal| matches!(refusal, Some(StartError::UnknownNode(NodeId(4))));
     assert!(unknown(start(None)));

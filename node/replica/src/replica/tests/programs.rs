@@ -126,7 +126,7 @@ fn rule_set_in_the_genesis_is_accepted_without_peers_announcing_support() {
     let mut park = Park::half_upgraded();
     let founding = |rules: &[RuleSet]| {
         let genesis = genesis(3);
-        Genesis::sign_with_rules(genesis.body(), rules, &registrar()).unwrap()
+        Genesis::sign(genesis.body(), rules, None, &registrar()).unwrap()
     };
     let again = activation(1, RuleSet::PriceIndex);
     for (rules, too_old) in [(&[][..], vec![NodeId(3)]), (&[RuleSet::PriceIndex], vec![])] {

@@ -329,7 +329,7 @@ fn snapshot_that_does_not_match_its_ledger_is_rejected() {
     let refused = |change: &dyn Fn(&mut Snapshot)| {
         let mut durable = durable.clone();
         change(durable.snapshot.as_mut().unwrap());
-        let error = Replica::new(frequent_snapshots(1, 1), durable).err();
+        let error = Replica::new(frequent_snapshots(1, 1), durable, Default::default()).err();
         assert!(
             matches!(error, Some(StartError::Snapshot { .. })),
             "{error:?}"
@@ -342,18 +342,18 @@ fn snapshot_that_does_not_match_its_ledger_is_rejected() {
     let mut foreign = durable.clone();
     let of_other_park = Ledger::found(&genesis(3)).snapshot().to_bytes();
     foreign.snapshot.as_mut().unwrap().ledger = of_other_park;
-    let error = Replica::new(frequent_snapshots(1, 1), foreign)
+    let error = Replica::new(frequent_snapshots(1, 1), foreign, Default::default())
         .err()
         .unwrap();
     assert!(error.to_string().contains("another park"), "{error}");
     let mut without = durable.clone();
     without.snapshot = None;
-    let error = Replica::new(frequent_snapshots(1, 1), without).err();
+    let error = Replica::new(frequent_snapshots(1, 1), without, Default::default()).err();
     assert!(
         matches!(error, Some(StartError::DurableInvalid { .. })),
         "{error:?}"
     );
-    assert!(Replica::new(frequent_snapshots(1, 1), durable).is_ok());
+    assert!(Replica::new(frequent_snapshots(1, 1), durable, Default::default()).is_ok());
 }
 
 #[test]

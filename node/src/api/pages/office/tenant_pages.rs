@@ -47,7 +47,7 @@ pub(super) async fn reminders(context: OfficeContext) -> Page {
     context
         .page(move |context| {
             let park = context.park();
-            Some(reminders::with_options(
+            Some(reminders::page(
                 &customers,
                 &park.registry.payment_options(),
                 park.today(),

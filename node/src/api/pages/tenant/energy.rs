@@ -4,7 +4,7 @@ use axum::extract::{Path, Query, State};
 use axum::response::Response;
 use wattle_client::api::SettledLine;
 use wattle_market::interval::{DeliveryInterval, IntervalRange};
-use wattle_pages::explained::{Billing, Explained, Point, Registers, with_billing};
+use wattle_pages::explained::{Billing, Explained, Point, Registers, explained};
 use wattle_pages::frame::Part;
 use wattle_pages::tenant::energy::{Energy, energy};
 use wattle_pages::tenant::{Links, Stage};
@@ -148,7 +148,7 @@ pub(in crate::api::pages) async fn interval(
         (page, billing) = read.await?;
     }
     Ok(render_page(&api, &asked, Part::Mine, || {
-        with_billing(&page, &billing)
+        explained(&page, &billing)
     }))
 }
 

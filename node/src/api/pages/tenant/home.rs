@@ -7,7 +7,7 @@ use wattle_formats::registration::{MeterKind, Point};
 use wattle_market::interval::DeliveryInterval;
 use wattle_pages::frame::Part;
 use wattle_pages::tenant::Links;
-use wattle_pages::tenant::home::{Details, Home, with_details};
+use wattle_pages::tenant::home::{Home, render};
 use wattle_reports::contracts::running;
 use wattle_reports::overview::{Dues, MonthCost};
 use wattle_reports::trading::has_counterparty;
@@ -124,16 +124,15 @@ pub(in crate::api::pages) async fn page(
                     && point.scheduled.is_none()
                     && has_counterparty(point, account.settled, &account.registry)
             }),
+        readings: readings.as_ref(),
+        answered: &answered,
+        contracts: &contracts,
+        payment_options: account.registry.payment_options(),
+        prices: &prices,
         customer: account.customer,
     };
-    let mut details = Details::default();
-    details.readings = readings.as_ref();
-    details.prices = &prices;
-    details.answered = &answered;
-    details.contracts = &contracts;
-    details.payment_options = account.registry.payment_options();
     Ok(render_page(&api, &asked, Part::Mine, || {
-        dated(with_details(&page, &details))
+        dated(render(&page))
     }))
 }
 

@@ -6,7 +6,6 @@ use std::path::Path;
 
 use anyhow::Result;
 use wattle_agent::prelude::{Days, WattHours};
-use wattle_agent::savings::ConsumptionChange;
 use wattle_efficiency::alerts::{self, NIGHT_HOURS};
 use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{Day, between};
@@ -14,6 +13,8 @@ use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::report::{EfficiencyReport, Site};
 use wattle_efficiency::switch_off::{SwitchOffTest, TestRequest, TestStatus};
 use wattle_efficiency::{baseline, savings};
+use wattle_market::units::Money;
+use wattle_reports::savings::Saving;
 
 use super::data::{self, Building, OFFSET, Sheet};
 use super::{header, mean, verdict};
@@ -54,7 +55,7 @@ pub(super) fn run(directory: &Path, out: &mut dyn Write) -> Result<()> {
         let before = year(dates[0]);
         let after = year(dates[dates.len() - 1].plus(-364));
         let [saved, margin] = adjusted(before, after).unwrap_or([f64::NAN; 2]);
-        // The old formula always takes the preceding year, so the installation year is cut out.
+        // The simple method always takes the preceding year, so the installation year is cut out.
         let earlier = after
             .iter()
             .map(|day| Day::new(day.date.plus(-364), day.kwh.clone()));
@@ -349,24 +350,35 @@ fn adjusted(before: &[Day], after: &[Day]) -> Option<[f64; 2]> {
     Some([estimate.kwh, estimate.margin_kwh].map(|kwh| 100.0 * kwh / estimate.baseline_kwh))
 }
 
-/// The formula of version 0.1.
-#[allow(deprecated)]
+/// Compares each day with the mean of the same type of day, whatever the weather. The baseline is
+/// the same season of the previous year, or else the preceding twelve weeks, and needs eight weeks.
 fn unadjusted(before: &[Day], after: &[Day]) -> Option<[f64; 2]> {
-    let used = before.iter().chain(after).map(|day| {
-        (
-            day.date.first(OFFSET),
-            WattHours((day.total() * 1e3) as i64),
-        )
-    });
-    let period = (
-        after.first()?.date.first(OFFSET),
-        after.last()?.date.plus(1).first(OFFSET),
-    );
-    let change = ConsumptionChange::by_day(
-        &used.collect::<Vec<_>>(),
-        &Days::new(OFFSET, Vec::new()).ok()?,
-        period,
-    )?;
-    let baseline = after.iter().map(Day::total).sum::<f64>() * 1e3 + change.energy.0 as f64;
-    Some([change.energy, change.margin].map(|energy| 100.0 * energy.0 as f64 / baseline))
+    let from = after.first()?.date;
+    let until = after.last()?.date.plus(1);
+    let last_year = between(before, from.plus(-364 - 28), until.plus(-364 + 28));
+    let recent = between(before, from.plus(-84), from);
+    let baseline = [last_year, recent]
+        .into_iter()
+        .find(|days| days.len() >= 56)?;
+
+    let calendar = Days::new(OFFSET, Vec::new()).ok()?;
+    let class = |day: &Day| calendar.day_class(day.date.first(OFFSET)).0;
+    let saved = |days: &[Day]| {
+        let of_day = |day: &Day| {
+            let alike = baseline.iter().filter(|other| class(other) == class(day));
+            let kwh = mean(alike.map(Day::total)) - day.total();
+            kwh.is_finite()
+                .then_some((Money::ZERO, WattHours((kwh * 1e3) as i64)))
+        };
+        days.iter().filter_map(of_day).collect::<Vec<_>>()
+    };
+
+    // The margin covers the variance of both the evaluated days and the baseline's means.
+    let evaluated = saved(after);
+    let ratio = evaluated.len() as f64 / baseline.len() as f64;
+    let error = Saving::of_days(&saved(baseline)).bought_margin?;
+    let margin = error.0 as f64 * (ratio + ratio.powi(2)).sqrt();
+    let saving = Saving::of_days(&evaluated).bought.0 as f64;
+    let expected = after.iter().map(Day::total).sum::<f64>() * 1e3 + saving;
+    (!evaluated.is_empty()).then(|| [saving, margin].map(|energy| 100.0 * energy / expected))
 }

@@ -40,16 +40,6 @@ pub struct MissingOpening {
     pub text: String,
 }
 
-/// The meters whose opening register the office must be asked for.
-pub fn missing_openings(
-    meters: &[GatewayMeter],
-    park: Park<'_>,
-    records: &dyn Records,
-) -> Vec<MissingOpening> {
-    let missing = |offered: &GatewayMeter| missing_opening(offered, park, records);
-    meters.iter().filter_map(missing).collect()
-}
-
 /// The first interval of a meter's billing.
 pub(super) fn start_of(meter: MeterId, park: Park<'_>) -> Option<DeliveryInterval> {
     let own = park.registry.meters.iter().map(|own| (own.id, own.from));

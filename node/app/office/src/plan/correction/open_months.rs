@@ -6,25 +6,13 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_state::ledger::Ledger;
 
 use super::request::Request;
-use super::working_copy::{Context, WorkingCopy};
+use super::working_copy::WorkingCopy;
 use super::{Correction, Input, Pricing};
 use crate::plan::{Plan, Refusal};
 
 type OpenMonths = (Option<DeliveryInterval>, Plan);
 
-impl Pricing {
-    /// Plans the registrar's actions for the open months, and returns their start if the error
-    /// reaches them. The plan's notes include the warnings of the recalculation.
-    pub fn open_months(&self, ledger: &Ledger, reason: &str) -> Result<OpenMonths, Refusal> {
-        let Some((new, earlier)) = self.corrections.split_last() else {
-            return Ok((None, Plan::default()));
-        };
-        let mut request = Request::new(new, Context::default());
-        let (start, mut plan) = request.correct_open(ledger, reason, earlier)?;
-        plan.notes = [self.warnings.clone(), request.preview.notes].concat();
-        Ok((start, plan))
-    }
-}
+impl Pricing {}
 
 impl Request {
     /// A rejection becomes the plan's obstacle, because the treasurer may still issue the notes.

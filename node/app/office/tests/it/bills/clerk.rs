@@ -269,7 +269,7 @@ impl<'a> Clerk<'a> {
 
     fn import(&mut self, list: &str, first_month: usize) {
         let file = format!("\n{list}");
-        let list = Parsed::of(Kind::Tenants, file.as_bytes(), UTC_OFFSET_MINUTES);
+        let list = Parsed::of(Kind::Tenants, file.as_bytes(), UTC_OFFSET_MINUTES, None);
         assert!(list.stop.is_none(), "{:?}", list.stop);
         let reviewed = self.office.at_counter(|park, records| {
             let fields = task::list_fields(&list.rows, park).with("from", first_of(first_month));

@@ -20,7 +20,7 @@ const NODE: NodeId = NodeId(1);
 impl Office {
     /// A park with the default rules.
     pub(crate) fn empty(first: DeliveryInterval, edition: u32) -> Office {
-        let genesis = Genesis::sign_with_rules(&body(first), &park::founding_rules(), &key(1));
+        let genesis = Genesis::sign(&body(first), &park::founding_rules(), None, &key(1));
         Office::start(&genesis.unwrap(), edition)
     }
 
@@ -37,7 +37,7 @@ impl Office {
         let mut rules = park::RULES.to_vec();
         rules.sort();
         let billing = park::founding_billing();
-        let genesis = Genesis::sign_with_billing(&body, &rules, Some(&billing), &key(1));
+        let genesis = Genesis::sign(&body, &rules, Some(&billing), &key(1));
 
         let mut office = Office::start(&genesis.unwrap(), EDITIONS.newest());
         office.submit(ReadingRule::new(first, 1, HandReadPool::Excluded).action());

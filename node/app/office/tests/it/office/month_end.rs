@@ -14,7 +14,7 @@ use wattle_office::plan::gap_profile::GapProfiles;
 use wattle_office::plan::{approval, derive};
 use wattle_office::records::{reconcile_drafts, status_of};
 use wattle_pages::office::checklist::Checklist;
-use wattle_pages::office::draft::{Drafted, render_with};
+use wattle_pages::office::draft::{Drafted, render};
 
 use super::Office;
 
@@ -51,10 +51,10 @@ impl Office {
                 backup: BackupStatus::default(),
                 park,
             };
-            checklist.render(review.reconciliation, &fields);
+            checklist.render(None, review.reconciliation, &[], &fields);
 
             let customers = &desk.customers;
-            render_with(
+            render(
                 (month, &drafted),
                 (review, unsigned),
                 customers,

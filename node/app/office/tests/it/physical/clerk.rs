@@ -100,7 +100,7 @@ impl<'a> Clerk<'a> {
     /// Lists some sites, whose billing begins at one time.
     fn import_list(&mut self, from: usize, is_listed: impl Fn(usize) -> bool) {
         let file = self.list(&is_listed);
-        let list = Parsed::of(Kind::Tenants, file.as_bytes(), UTC_OFFSET_MINUTES);
+        let list = Parsed::of(Kind::Tenants, file.as_bytes(), UTC_OFFSET_MINUTES, None);
         assert!(list.stop.is_none(), "{:?}", list.stop);
         let reviewed = self.office.at_counter(|park, records| {
             let fields = task::list_fields(&list.rows, park).with("from", time(from));
@@ -216,7 +216,7 @@ impl<'a> Clerk<'a> {
         }
         let asked = self.office.at_counter(|park, records| {
             let text = format!("\n{file}");
-            let mut parsed = Parsed::of(Kind::Readings, text.as_bytes(), UTC_OFFSET_MINUTES);
+            let mut parsed = Parsed::of(Kind::Readings, text.as_bytes(), UTC_OFFSET_MINUTES, None);
             let rows = readings::preview(&mut parsed, &Fields::default(), park, records);
             // Every meter here is new, which the clerk confirms at its first reading.
             let is_new = |row: &readings::Row| {

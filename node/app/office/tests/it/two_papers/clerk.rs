@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use wattle_defaults::hours::{BandPrices, Hours, SeasonHours};
 use wattle_defaults::park::TARIFF;
 use wattle_files::ReadOptions;
-use wattle_files::sheet::chosen_layout_key;
+use wattle_files::sheet::layout_key;
 use wattle_formats::event::Action;
 use wattle_formats::record::Record;
 use wattle_market::settlement::ParkTerms;
@@ -237,7 +237,7 @@ impl<'a> Clerk<'a> {
 
         let mut options = ReadOptions::default();
         tab.iter().for_each(|word| options.add(word).unwrap());
-        let layout = chosen_layout_key(&file, &options).unwrap();
+        let layout = layout_key(&file, &options).unwrap();
         if month == 0 && habits.fee_months > 0 {
             self.fee_layouts.insert(layout.clone());
         }

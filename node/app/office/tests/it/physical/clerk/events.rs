@@ -108,7 +108,9 @@ impl Clerk<'_> {
         if let Some(last) = openings.values_mut().next_back().filter(|_| !is_known) {
             *last = Opening::Unknown;
         }
-        let plan = adoption::plan_with_openings(&offers, &openings, park, &desk.records());
+        let mut answers = adoption::Answers::default();
+        answers.openings = openings;
+        let plan = adoption::plan(&offers, &answers, park, &desk.records());
         let reviewed = desk.review(plan.unwrap());
         self.sign(&reviewed);
     }
