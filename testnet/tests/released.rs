@@ -17,7 +17,8 @@ use wattle_state::ledger::Ledger;
 /// plant with its own price, pool limits, a restated factor and a utility bill without exports.
 /// The tenth comes from a billing sheet, and passes on the lines of its utility bills. The
 /// eleventh has grown to three voters, with gateways, payers and a demand charge divided by kVA.
-const LOGS: [(&str, u64, &str); 11] = [
+/// The twelfth was restored, and has a replaced inverter, derived profiles and a sheet's fees.
+const LOGS: [(&str, u64, &str); 12] = [
     (
         "7532650",
         6_074,
@@ -72,6 +73,11 @@ const LOGS: [(&str, u64, &str); 11] = [
         "973a928b",
         32_872,
         "aca510ee2debe6069fdb053dd11fec7e7057aa394aafa22ec01406d5f9d4e803",
+    ),
+    (
+        "8689d577",
+        29_963,
+        "d01802005714304bbbcd1717cd2fe637b0e84103aeb6377d15d8960c605c5fee",
     ),
 ];
 
