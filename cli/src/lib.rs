@@ -129,7 +129,6 @@ fn set_process_language(language: Language) {
     wattle_region::enable_translation();
     wattle_reports::enable_translation();
     wattle_efficiency::enable_translation();
-    wattle_checks::enable_translation();
     wattle_verifier::enable_translation();
     tr::set_translator!(language::CatalogTranslator);
     language::set_language(language);

@@ -156,7 +156,6 @@ fn every_text_has_a_chinese_translation_with_the_same_placeholders() {
     for folder in [
         "src",
         "../node/archive/src",
-        "../node/app/checks/src",
         "../node/app/defaults/src",
         "../node/words/src",
         "agent/src",

@@ -14,9 +14,9 @@ mod sheet;
 mod terms;
 
 use tr::tr;
-use wattle_checks::billing::{stage, tasks};
 use wattle_client::api::Registry;
 use wattle_office::plan::dispute;
+use wattle_reports::checks::billing::{stage, tasks};
 use wattle_reports::labels::extent_text;
 use wattle_verdict::corrections;
 use wattle_words::document::{Block, Document};

@@ -3,13 +3,13 @@
 use crate::shared::terminal::output::SHORT_DIGITS;
 use clap::{ArgGroup, Args, Subcommand};
 use tr::tr;
-use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::{BrowserKeys, Registry};
 use wattle_formats::browser::{Authority, BrowserKey};
 use wattle_formats::event::Action;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::Role;
 use wattle_market::units::Money;
+use wattle_reports::checks::participant::ParticipantLabel;
 use wattle_reports::labels::extent_text;
 use wattle_words::table::Table;
 use wattle_words::text::printable;

@@ -105,7 +105,10 @@ pub(crate) fn run(
             writeln!(writer)?;
         }
         for month in &unclosed {
-            paragraph(writer, &wattle_checks::billing::stage(month, park.offset()))?;
+            paragraph(
+                writer,
+                &wattle_reports::checks::billing::stage(month, park.offset()),
+            )?;
         }
         writeln!(writer, "{}", extent_text(&months.log))?;
         for one in &months.in_default {

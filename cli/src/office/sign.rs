@@ -9,7 +9,6 @@ use std::io::{self, Write};
 use clap::Args;
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::participant::ParticipantLabel;
 use wattle_client::Client;
 use wattle_client::api::{ComparedMonth, PendingNote, Registry, WaitingRequest};
 use wattle_formats::browser::UnconfirmedDeposit;
@@ -23,6 +22,7 @@ use wattle_office::entry::{Review, task};
 use wattle_office::plan::derive::{self, Derived};
 use wattle_office::plan::{DoubtCode, Plan, note};
 use wattle_office::review::{self, Effect, Impact, Reviewed};
+use wattle_reports::checks::participant::ParticipantLabel;
 use wattle_words::shown;
 use wattle_words::text::printable;
 

@@ -9,13 +9,13 @@ mod utility_bill;
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::EventOutcome;
 use wattle_formats::event::Action;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
 use wattle_market::units::Money;
 use wattle_office::plan::{Plan, credit, payment, payout};
+use wattle_reports::checks::participant::ParticipantLabel;
 use wattle_words::shown;
 use wattle_words::text::printable;
 

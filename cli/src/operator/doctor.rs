@@ -16,10 +16,10 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::node::Problem;
 use wattle_client::api::{Fault, FaultCode, NodeAddress, Registry, Status};
 use wattle_client::system;
 use wattle_formats::hash::Hash;
+use wattle_reports::checks::node::Problem;
 use wattle_words::language::translated;
 use wattle_words::terminal::{padded, paragraph};
 use wattle_words::text::printable;

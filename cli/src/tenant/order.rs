@@ -9,8 +9,6 @@ pub(crate) use cancel::cancel;
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::order::CheckTime;
-use wattle_checks::price::PoolHistory;
 use wattle_client::api::{
     EventOutcome, ItemOutcome, MeasuredInterval, OpenOrder, OpenOrders, Registry, Trade,
 };
@@ -26,6 +24,8 @@ use wattle_market::units::Money;
 use wattle_office::plan::order as planner;
 use wattle_office::plan::order::{Execution, Trader};
 use wattle_office::price_basis;
+use wattle_reports::checks::order::CheckTime;
+use wattle_reports::checks::price::PoolHistory;
 use wattle_words::moment::minute_text;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -73,7 +73,7 @@ pub(crate) fn trade(
     let quantities = if args.per_interval || count == 1 {
         vec![args.energy; count.into()]
     } else {
-        wattle_checks::order::split(args.energy, count.into())
+        wattle_reports::checks::order::split(args.energy, count.into())
             .map_err(|(what, next)| Failure::usage(what, next))?
     };
     // This may prompt for a passphrase, so it comes before the park's clock is read.

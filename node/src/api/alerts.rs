@@ -9,7 +9,6 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use tokio::sync::{Mutex, OnceCell};
-use wattle_checks::draft::unclosed_months;
 use wattle_client::api::{HELD_NOTICE, MeterNotice, MonthState, Registry};
 use wattle_formats::browser::is_unowned_key;
 use wattle_formats::derived::{BillingFact, Fact};
@@ -25,6 +24,7 @@ use wattle_reports::account::Customer;
 use wattle_reports::alerts::{
     Alert, Kind, OFFLINE_INTERVALS, OfflineMeter, RECENT_DAYS, Recipient,
 };
+use wattle_reports::checks::draft::unclosed_months;
 use wattle_reports::payment::Date;
 use wattle_state::State;
 use wattle_words::language::Language;

@@ -11,12 +11,12 @@ use std::time::{Duration, Instant};
 
 use axum::Json;
 use axum::extract::{RawQuery, State};
-use wattle_checks::draft::{is_available, review};
 use wattle_client::api::{Draft, DraftResponse, Extent, Invoice, Position};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
 use wattle_market::units::Money;
 use wattle_ordered::Map;
+use wattle_reports::checks::draft::{is_available, review};
 use wattle_state::billing::MonthDraft;
 use wattle_state::journal::AccountId;
 

@@ -13,10 +13,10 @@ use axum::Json;
 use axum::extract::State;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
-use wattle_checks::fault;
 use wattle_client::api::{Fault, FaultCode, Faults};
 use wattle_client::roster::host;
 use wattle_formats::registration::NodeId;
+use wattle_reports::checks::fault;
 
 use super::access::Reader;
 use super::failure::Failure;

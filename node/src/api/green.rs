@@ -26,7 +26,6 @@ use std::collections::btree_map::Entry;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, watch};
-use wattle_checks::reconciliation::Accounts;
 use wattle_client::api::{Extent, GreenMonth, GreenPark, GreenPoint, GreenSettings};
 use wattle_formats::books::{AwaitedReadings, Booking, Observed, Withheld, narrow, restate_park};
 use wattle_formats::hash::Hash;
@@ -38,6 +37,7 @@ use wattle_market::point::PointId;
 use wattle_market::points::Points;
 use wattle_market::trace::Stock;
 use wattle_market::units::WattHours;
+use wattle_reports::checks::reconciliation::Accounts;
 
 /// After this time, the response reports only the calculation's progress.
 const CALCULATION_WAIT: Duration = Duration::from_secs(5);

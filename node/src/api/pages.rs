@@ -199,7 +199,7 @@ async fn failed(api: &Api, asked: &PageContext, response: Response) -> Response 
             notice::failed(status.as_u16(), &detail)
         };
         for fault in faults.iter().filter(|it| !it.code.is_precaution()) {
-            let what = wattle_checks::fault::describe(fault).what;
+            let what = wattle_reports::checks::fault::describe(fault).what;
             let code = fault.code.name();
             let text = wattle_pages::sign::problem(&what).0;
             content.body.0 += &format!("<div data-fault=\"{code}\">{text}</div>");

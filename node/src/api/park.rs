@@ -9,7 +9,6 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use wattle_checks::membership::has_majority;
 use wattle_client::api::{
     Edition, MeterNotices, Role, Sealed, SilentMeter, SilentMeters, SnapshotStatus, Status,
     UnreachedNode,
@@ -17,6 +16,7 @@ use wattle_client::api::{
 use wattle_formats::edition::EDITIONS;
 use wattle_market::interval::Timestamp;
 use wattle_replica::replica::Role as RaftRole;
+use wattle_reports::checks::membership::has_majority;
 
 /// The most non-reporting meters listed in a response. The rest are only counted.
 const SILENT_SHOWN_MAX: usize = 20;

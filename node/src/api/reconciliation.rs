@@ -5,7 +5,6 @@ use std::{fs, io};
 
 use axum::Json;
 use axum::extract::{RawQuery, State};
-use wattle_checks::reconciliation::{Accounts, closed};
 use wattle_client::api::ReconciliationResponse;
 use wattle_formats::books::{MonthTotals, Reconciliation, ResaleLimit};
 use wattle_formats::saved_text;
@@ -13,6 +12,7 @@ use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
 use wattle_office::Park;
 use wattle_office::records::reconcile_drafts;
 use wattle_reports::accounting::Settings;
+use wattle_reports::checks::reconciliation::{Accounts, closed};
 use wattle_state::billing::Rehearsal;
 
 use super::access::Reader;

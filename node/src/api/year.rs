@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use wattle_checks::reconciliation::Accounts;
 use wattle_client::api::Registry;
 use wattle_formats::books::{Books, Observed, restate_park};
 use wattle_market::interval::LocalMonth;
+use wattle_reports::checks::reconciliation::Accounts;
 use wattle_reports::year::{Year, YearMonth};
 
 use super::books::with_park_history;

@@ -2,8 +2,6 @@
 
 use crate::market::{BUYER, SELLER, meter_key, register, submit_reading, tenant};
 use crate::park::{FIRST, Node, Park, submit, wait_for};
-use wattle_checks::advice::Warning;
-use wattle_checks::price::worst_case;
 use wattle_client::Client;
 use wattle_defaults::published;
 use wattle_formats::event::{Action, OrderItem, Reading};
@@ -17,6 +15,8 @@ use wattle_market::joint::Leg;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::spot::{SpotFormula, SpotTerms};
 use wattle_market::{DeliveryInterval, Money, PointId, Price, Side, Tariff, WattHours};
+use wattle_reports::checks::advice::Warning;
+use wattle_reports::checks::price::worst_case;
 
 /// 2027-01-17 00:00 in Shanghai, the first day whose day-ahead auction is still open.
 const DAY: DeliveryInterval = DeliveryInterval(FIRST.0 + 32 + 96);

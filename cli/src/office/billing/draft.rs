@@ -6,8 +6,6 @@ use std::path::{Path, PathBuf};
 
 use tr::tr;
 use wattle_analysis::opening::Opening;
-use wattle_checks::billing::stage;
-use wattle_checks::draft;
 use wattle_client::api::{Draft, DraftMonth, Extent, MonthState, Registry};
 use wattle_client::{Client, ClientError};
 use wattle_formats::books::{Reconciliation, ResaleLimit};
@@ -22,6 +20,8 @@ use wattle_office::plan::derive::Derived;
 use wattle_office::plan::gap_profile::GapProfiles;
 use wattle_office::plan::{pass_on, shared_energy};
 use wattle_office::records::{Notices, reconcile_drafts, registry_of};
+use wattle_reports::checks::billing::stage;
+use wattle_reports::checks::draft;
 use wattle_reports::closing::Closing;
 use wattle_reports::draft::DraftReport;
 use wattle_words::document::Report as _;

@@ -2,10 +2,10 @@
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::energy_balance::USUAL_LOSSES_BP;
 use wattle_client::api::{RegisteredBilling, Registry};
 use wattle_formats::registration::{MeterId, MeterKind, Metering};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_reports::checks::energy_balance::USUAL_LOSSES_BP;
 use wattle_verdict::corrections::ratio_text;
 use wattle_words::shown;
 use wattle_words::table::Table;

@@ -5,7 +5,6 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::{Registry, UnconfirmedDeposits};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::Action;
@@ -13,6 +12,7 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::limits::ITEMS_MAX;
 use wattle_office::plan::Plan;
 use wattle_office::plan::{self, payout};
+use wattle_reports::checks::participant::ParticipantLabel;
 use wattle_reports::labels::extent_text;
 use wattle_reports::payment::{self, Date};
 use wattle_words::shown;

@@ -1,7 +1,6 @@
 //! `wattle treasurer deposit` and `withdraw`: gathers what their planners compare a transfer with.
 
 use tr::tr;
-use wattle_checks::participant::ParticipantLabel;
 use wattle_client::Client;
 use wattle_client::api::Registry;
 use wattle_formats::event::Action;
@@ -11,6 +10,7 @@ use wattle_market::units::Money;
 use wattle_office::entry::task::signer;
 use wattle_office::plan::payment::{self, PaymentRequest};
 use wattle_office::plan::payout;
+use wattle_reports::checks::participant::ParticipantLabel;
 use wattle_words::shown;
 
 use super::args::TransferArgs;

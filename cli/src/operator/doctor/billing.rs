@@ -1,10 +1,10 @@
 //! Missing billing rules, approvals, failed checks, arrears and browser keys. All are warnings.
 
 use tr::tr;
-use wattle_checks::billing::{inactive, tasks, without_leases};
-use wattle_checks::node::Problem;
 use wattle_client::api::{BillingStatus, MonthState, Registry};
 use wattle_client::{Client, keyfile};
+use wattle_reports::checks::billing::{inactive, tasks, without_leases};
+use wattle_reports::checks::node::Problem;
 use wattle_reports::receivables::Receivables;
 use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_words::shown;

@@ -4,11 +4,11 @@
 mod tests;
 
 use tr::tr;
-use wattle_checks::node::Problem;
 use wattle_client::ClientError;
 use wattle_client::api::{FaultCode, Status};
 use wattle_defaults::start::Choices;
 use wattle_ordered::Set;
+use wattle_reports::checks::node::Problem;
 use wattle_words::text::cause_and_remedy;
 
 use super::faults;

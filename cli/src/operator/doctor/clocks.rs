@@ -1,9 +1,9 @@
 //! Compares the nodes' clocks with this computer's.
 
 use tr::tr;
-use wattle_checks::node::Problem;
 use wattle_client::api::Status;
 use wattle_market::interval::Timestamp;
+use wattle_reports::checks::node::Problem;
 use wattle_words::moment::time_text;
 
 use super::Observations;

@@ -1,15 +1,15 @@
 //! Fetches the nodes' list of faults, and shows each under its check.
 
 use tr::tr;
-use wattle_checks::fault::{self, consequences, describe_cause};
-use wattle_checks::membership::reaches_leader;
-use wattle_checks::node::{self, Problem};
 use wattle_client::Credentials;
 use wattle_client::api::{Fault, FaultCode, Status};
 use wattle_client::clock::wall_ms;
 use wattle_client::roster::host;
 use wattle_formats::nodes::NodeStanding;
 use wattle_market::interval::Timestamp;
+use wattle_reports::checks::fault::{self, consequences, describe_cause};
+use wattle_reports::checks::membership::reaches_leader;
+use wattle_reports::checks::node::{self, Problem};
 
 use super::checks::{ANSWERS, CLOCKS, PREPARED, newest, statuses};
 use super::{Check, Finding, Observations, ObservedNode};

@@ -1,8 +1,8 @@
 //! Compares the nodes' restores and editions, and counts the keys of a lost computer.
 
 use tr::tr;
-use wattle_checks::node::Problem;
 use wattle_client::api::Status;
+use wattle_reports::checks::node::Problem;
 
 use super::Observations;
 

@@ -1,11 +1,11 @@
 //! Compares the ledgers of the nodes by their root hashes.
 
-use wattle_checks::fault::describe;
-use wattle_checks::node::Problem;
 use wattle_client::api::{Fault, FaultCode, Status};
 use wattle_formats::hash::Hash;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::note::Note;
+use wattle_reports::checks::fault::describe;
+use wattle_reports::checks::node::Problem;
 
 use super::{Observations, ObservedNode};
 use crate::shared::files::settings::Settings;

@@ -1,8 +1,6 @@
 //! Finds tariffs that nobody stated, or that belong to another month or calendar.
 
 use tr::tr;
-use wattle_checks::billing::time_argument;
-use wattle_checks::node::Problem;
 use wattle_client::api::{
     BillingStatus, MonthState, RegisteredTariff, Registry, Status, UnclosedMonth,
 };
@@ -11,6 +9,8 @@ use wattle_formats::registration::TariffId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::tariff::{Band, Tariff};
 use wattle_office::{Park, price_basis};
+use wattle_reports::checks::billing::time_argument;
+use wattle_reports::checks::node::Problem;
 use wattle_reports::price_basis::PriceBasis;
 use wattle_words::moment::of_month;
 

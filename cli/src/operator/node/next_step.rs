@@ -4,12 +4,12 @@
 use std::time::{Duration, Instant};
 
 use tr::tr;
-use wattle_checks::membership::{Step, next_step};
-use wattle_checks::node::Problem;
 use wattle_client::Client;
 use wattle_client::api::{Registry, Status};
 use wattle_formats::nodes::NodeStanding;
 use wattle_formats::registration::NodeId;
+use wattle_reports::checks::membership::{Step, next_step};
+use wattle_reports::checks::node::Problem;
 use wattle_words::shown;
 
 use super::setup;

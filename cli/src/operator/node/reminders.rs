@@ -2,10 +2,10 @@
 //! behind.
 
 use tr::tr;
-use wattle_checks::membership::reaches_leader;
-use wattle_checks::node::Problem;
 use wattle_client::api::{Registry, Status};
 use wattle_formats::registration::NodeId;
+use wattle_reports::checks::membership::reaches_leader;
+use wattle_reports::checks::node::Problem;
 
 use super::next_step::NextStep;
 use super::setup;

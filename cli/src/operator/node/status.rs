@@ -4,11 +4,11 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::node::{is_left_running, stalled_sealing};
 use wattle_client::ClientError;
 use wattle_client::api::{AskedWitness, EvidenceCounts, MeterNotice, Status};
 use wattle_formats::registration::MeterId;
 use wattle_ordered::Map;
+use wattle_reports::checks::node::{is_left_running, stalled_sealing};
 use wattle_words::language::translated;
 use wattle_words::table::Table;
 use wattle_words::text::printable;

@@ -1,7 +1,6 @@
 //! Switches a park to the billing rules and prepares its hand-read meters.
 
 use tr::tr;
-use wattle_checks::billing::time_argument;
 use wattle_client::Client;
 use wattle_client::api::Registry;
 use wattle_formats::event::Action;
@@ -9,6 +8,7 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::metering::{Amendment, MeterSetup};
 use wattle_formats::registration::{Meter, RuleSet};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_reports::checks::billing::time_argument;
 
 use crate::shared::arguments::time_argument::Moment;
 use crate::shared::changes::billing_rules::{installed_meter, period, rules};

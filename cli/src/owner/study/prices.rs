@@ -2,7 +2,6 @@
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::price_change::PriceChange;
 use wattle_defaults::park::{self, TERMS};
 use wattle_formats::metering::{LoadProfile, MeterSetup};
 use wattle_formats::record::BasicCharge;
@@ -17,6 +16,7 @@ use wattle_market::tariff::{CalendarTariff, PriceRange};
 use wattle_market::units::Price;
 use wattle_office::plan::Doubt;
 use wattle_office::plan::prices::{band_windows, implausible};
+use wattle_reports::checks::price_change::PriceChange;
 use wattle_words::shown;
 
 use super::args::StudyArgs;

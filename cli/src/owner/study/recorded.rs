@@ -11,7 +11,6 @@ use std::path::PathBuf;
 
 use tr::tr;
 use wattle_analysis::opening::Opening;
-use wattle_checks::energy_balance::Total;
 use wattle_formats::books::{Booking, Books};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
@@ -22,6 +21,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 use wattle_market::point::PointId;
 use wattle_market::units::Price;
 use wattle_region::archive::Files;
+use wattle_reports::checks::energy_balance::Total;
 use wattle_state::State;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 

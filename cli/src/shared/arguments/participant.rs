@@ -1,10 +1,10 @@
 //! Looks up participants by name or ID. The result directs payments, so it must be unambiguous.
 
 use tr::tr;
-pub(crate) use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::Registry;
 use wattle_formats::registration::{Participant, ParticipantId};
 pub(crate) use wattle_office::plan::tenants::check_new;
+pub(crate) use wattle_reports::checks::participant::ParticipantLabel;
 
 use crate::shared::terminal::failure::{Exit, Failure};
 

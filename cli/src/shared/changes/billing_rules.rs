@@ -1,8 +1,6 @@
 //! Lookups for the commands that need the billing rules.
 
 use tr::tr;
-use wattle_checks::billing::inactive;
-use wattle_checks::energy_balance::Period;
 use wattle_client::Client;
 use wattle_client::api::{InstalledMeter, RegisteredBilling, Registry};
 use wattle_files::{Series, Zone};
@@ -12,6 +10,8 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_office::plan::tenants;
 use wattle_office::readings::{self, Converted, RegisterHistory};
+use wattle_reports::checks::billing::inactive;
+use wattle_reports::checks::energy_balance::Period;
 
 use crate::shared::arguments::participant;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY, WhoArgs};

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use wattle_checks::price::PoolHistory;
 use wattle_client::ClientError;
 use wattle_market::interval::DeliveryInterval;
+use wattle_reports::checks::price::PoolHistory;
 
 use crate::shared::client::park::Park;
 

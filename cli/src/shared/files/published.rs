@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use tr::tr;
-use wattle_checks::node::Problem;
 use wattle_client::api::{RegisteredTariff, Registry};
 use wattle_defaults::province::Province;
 pub(crate) use wattle_defaults::published::calendars;
@@ -12,6 +11,7 @@ use wattle_formats::registration::TariffId;
 use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 use wattle_market::tariff::CalendarTariff;
+use wattle_reports::checks::node::Problem;
 use wattle_words::shown;
 
 use crate::shared::files::folder;

@@ -3,11 +3,11 @@
 use std::io::{self, Write};
 
 use serde::Serialize;
-use wattle_checks::participant::ParticipantLabel;
 use wattle_client::Client;
 use wattle_client::api::{Balance, Position, Registry};
 use wattle_formats::registration::ParticipantId;
 use wattle_reports::balance::AccountSummary;
+use wattle_reports::checks::participant::ParticipantLabel;
 use wattle_reports::draft::calculated;
 use wattle_words::document::Block;
 use wattle_words::shown;

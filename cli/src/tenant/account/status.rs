@@ -5,8 +5,6 @@ mod text;
 use std::path::PathBuf;
 
 use serde::Serialize;
-use wattle_checks::participant::ParticipantLabel;
-use wattle_checks::price::{PoolHistory, PriceSource};
 use wattle_client::api::{ClearedInterval, OpenOrder, RegisteredPoint, Registry, Trade};
 use wattle_client::{Client, ClientError};
 use wattle_formats::browser::BrowserKey;
@@ -17,6 +15,8 @@ use wattle_formats::supply::SupplyContract;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::Price;
 use wattle_office::price_basis;
+use wattle_reports::checks::participant::ParticipantLabel;
+use wattle_reports::checks::price::{PoolHistory, PriceSource};
 use wattle_reports::contracts::{self, awaited_buyers};
 use wattle_reports::daily::Measure;
 use wattle_reports::offers::{Buyer, Offer};

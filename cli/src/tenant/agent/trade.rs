@@ -8,7 +8,6 @@ use wattle_agent::limits::HORIZON;
 use wattle_agent::order::Order;
 use wattle_agent::prelude::*;
 use wattle_agent::sales::{DAYS_BACK, Demand, Ratings, Sales};
-use wattle_checks::price::{PoolHistory, pool_buyers_watts, stored_energy_forecast};
 use wattle_client::Client;
 use wattle_client::api::{RegisteredPoint, Registry};
 use wattle_formats::event::OrderItem;
@@ -17,6 +16,7 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_office::plan::order::{Execution, placement};
 use wattle_ordered::Map;
+use wattle_reports::checks::price::{PoolHistory, pool_buyers_watts, stored_energy_forecast};
 use wattle_words::shown;
 
 use super::history::SiteHistory;

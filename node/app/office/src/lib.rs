@@ -39,7 +39,6 @@ pub mod plan;
 pub mod price_basis;
 pub mod province;
 pub mod readings;
-#[cfg(feature = "correction")]
 pub mod records;
 pub mod review;
 pub mod upload;

@@ -2,7 +2,6 @@
 //! the park's province, so it is recognized by the tariff's hours and the feed-in price.
 
 use tr::tr;
-use wattle_checks::node::Problem;
 use wattle_client::api::{RegisteredTariff, Registry};
 use wattle_defaults::park::{self, TARIFF};
 use wattle_defaults::province::{self, Province};
@@ -10,6 +9,7 @@ use wattle_defaults::published::{self, PublishedTariff};
 use wattle_market::calendar::DayKind;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 use wattle_reports::bands;
+use wattle_reports::checks::node::Problem;
 
 use crate::plan::derive::tariff_at;
 

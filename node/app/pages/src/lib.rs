@@ -53,7 +53,6 @@ pub fn enable_translation() {
     wattle_reports::enable_translation();
     wattle_efficiency::enable_translation();
     wattle_office::enable_translation();
-    wattle_checks::enable_translation();
     wattle_client::set_translator(wattle_words::language::CatalogTranslator);
     tr::set_translator!(wattle_words::language::CatalogTranslator);
 }

@@ -14,8 +14,6 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::order::CheckTime;
-use wattle_checks::price::{PoolHistory, grid_price};
 use wattle_client::api::{OpenOrder, PoolSchedule, RegisteredPoint, Registry, Trade};
 use wattle_formats::browser::BrowserLimits;
 use wattle_formats::genesis::Genesis;
@@ -29,6 +27,8 @@ use wattle_office::plan::{DoubtCode, Plan};
 use wattle_office::review::Reviewed;
 use wattle_office::{FetchedRecords, Park, directory, price_basis};
 use wattle_reports::balance::AccountSummary;
+use wattle_reports::checks::order::CheckTime;
+use wattle_reports::checks::price::{PoolHistory, grid_price};
 use wattle_reports::contracts::comparison::Estimate;
 use wattle_reports::labels::building_name;
 use wattle_reports::trading::has_sellers;

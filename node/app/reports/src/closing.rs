@@ -1,9 +1,9 @@
 //! The provisional statement of a departing tenant.
 
+use crate::checks::billing::describe;
+use crate::checks::participant::ParticipantLabel;
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::billing::describe;
-use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::{Draft, DraftBill, Extent, Flag, Position, Registry};
 use wattle_formats::books::narrow;
 use wattle_formats::record::SharedEnergy;

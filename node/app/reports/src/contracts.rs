@@ -2,8 +2,8 @@
 
 pub mod comparison;
 
+use crate::checks::participant::ParticipantLabel;
 use tr::tr;
-use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::Registry;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::supply::{SupplyContract, SupplyOffer, SupplyShare};

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 
+use crate::checks::billing::{describe, remedy, stage};
+use crate::checks::node::Problem;
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::billing::{describe, remedy, stage};
-use wattle_checks::node::Problem;
 use wattle_client::api::{Draft, DraftMonth, Extent, Flag, FlagKind, MonthState, Position};
 use wattle_formats::bill::{Bill, LineKind};
 use wattle_formats::books::{CheckCode, Reconciliation};

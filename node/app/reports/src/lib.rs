@@ -1,7 +1,8 @@
 //! Tenant and accounting reports, shared by the CLI and the web pages.
 //!
-//! Each report is a typed model built from API responses. It serializes to JSON and renders as
-//! text, HTML or CSV through [`wattle_words::document::Report`].
+//! [`checks`] finds the problems that they report. Each report is a typed model built from API responses.
+//! It serializes to JSON and renders as text, HTML or CSV through
+//! [`wattle_words::document::Report`].
 //!
 //! # What this package does not do
 //! It fetches nothing. Reports on a verified export are in `wattle-verdict`.
@@ -13,6 +14,7 @@ pub mod alerts;
 pub mod balance;
 pub mod bands;
 pub mod changes;
+pub mod checks;
 pub mod closing;
 pub mod comparison;
 pub mod contracts;

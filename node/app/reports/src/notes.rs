@@ -1,7 +1,7 @@
 //! Debit and credit notes with their lines.
 
+use crate::checks::participant::ParticipantLabel;
 use tr::tr;
-use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::Registry;
 use wattle_formats::bill::{LineKind, Note};
 use wattle_words::document::Document;

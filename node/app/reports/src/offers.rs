@@ -1,8 +1,8 @@
 //! Finds the offer in the public order books that would save a point the most.
 
+use crate::checks::price::{PoolHistory, grid_price};
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::price::{PoolHistory, grid_price};
 use wattle_client::api::{BookPeriod, OpenOrder, RegisteredPoint, Registry, SettledLine};
 use wattle_formats::books::narrow;
 use wattle_formats::genesis::Genesis;

@@ -1,6 +1,6 @@
 //! What a list of orders on one side costs or earns at its limit, compared with the grid.
 
-use wattle_checks::price::{grid_price, worst_case};
+use crate::checks::price::{grid_price, worst_case};
 use wattle_client::api::Registry;
 use wattle_formats::event::OrderItem;
 use wattle_formats::genesis::Genesis;

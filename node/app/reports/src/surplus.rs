@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::checks::price::{PoolHistory, PriceSource, grid_price};
 use tr::tr;
-use wattle_checks::price::{PoolHistory, PriceSource, grid_price};
 use wattle_client::api::{Registry, Surplus};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::registration::ParticipantId;

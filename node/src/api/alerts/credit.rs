@@ -1,11 +1,11 @@
 //! Each account's position and its average cost over the unclosed months.
 
-use wattle_checks::draft::is_available;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::units::Money;
 use wattle_ordered::{Map, Set};
 use wattle_reports::alerts::Credit;
+use wattle_reports::checks::draft::is_available;
 use wattle_reports::daily::Measure;
 use wattle_state::State;
 use wattle_state::journal::AccountId;

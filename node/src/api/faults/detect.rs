@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use wattle_checks::fault::detect;
 use wattle_client::api::{Fault, FaultCode, Status};
 use wattle_client::clock::wall_ms;
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::registration::NodeId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
+use wattle_reports::checks::fault::detect;
 use wattle_reports::payment::Date;
 use wattle_state::State;
 

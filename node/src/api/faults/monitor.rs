@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use wattle_checks::fault::describe;
 use wattle_client::api::{Fault, FaultCode};
 use wattle_client::clock::wall_ms;
 use wattle_client::is_host_and_port;
 use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
+use wattle_reports::checks::fault::describe;
 
 use super::{collect, of_park};
 use crate::api::failure::Failure;

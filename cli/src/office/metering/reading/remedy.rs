@@ -1,10 +1,10 @@
 //! The flag or command that resolves each problem of an import.
 
 use tr::tr;
-use wattle_checks::billing::time_argument;
 use wattle_client::api::MeterRegisters;
 use wattle_market::interval::DeliveryInterval;
 use wattle_office::readings::{Cause, Problem};
+use wattle_reports::checks::billing::time_argument;
 use wattle_words::moment::plain_text;
 
 use crate::shared::terminal::failure::Failure;

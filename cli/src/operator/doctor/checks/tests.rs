@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use serde_json::json;
-use wattle_checks::fault;
 use wattle_client::api::{
     MeterNotice, NodeAddress, PriceBounds, SilentMeter, TimeHold, UnreachedNode,
 };
@@ -11,6 +10,7 @@ use wattle_formats::hash::Hash;
 use wattle_formats::registration::{MeterId, NodeId, RuleSet};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::Price;
+use wattle_reports::checks::fault;
 
 use super::*;
 use crate::shared::client::registry_fixture::{registry, status};

@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use tr::tr;
-use wattle_checks::membership::{Step, VOTERS_MIN, list};
-use wattle_checks::node::Problem;
 use wattle_formats::event::Action;
 use wattle_formats::nodes::NodeStanding;
 use wattle_formats::registration::NodeId;
+use wattle_reports::checks::membership::{Step, VOTERS_MIN, list};
+use wattle_reports::checks::node::Problem;
 
 use crate::operator::node::next_step::{self, NextStep};
 use crate::operator::node::setup;

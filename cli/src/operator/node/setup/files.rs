@@ -53,7 +53,7 @@ impl Setup<'_> {
     fn init_park(&self, staging: &Path) -> Result<(), Failure> {
         let park = &self.progress.park;
         let first = park.first_interval();
-        let first = wattle_checks::billing::time_argument(first, UTC_OFFSET_MINUTES);
+        let first = wattle_reports::checks::billing::time_argument(first, UTC_OFFSET_MINUTES);
 
         let mut words = vec![
             format!("--node={}", self.node.join(RECORD_FILE).display()),

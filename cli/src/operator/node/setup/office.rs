@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 use tr::tr;
-use wattle_checks::fault;
 use wattle_client::api::{BrowserKeys, ComparedMonth, FaultCode, Invitation};
 use wattle_client::clock::wall_ms;
 use wattle_client::{Client, system};
 use wattle_formats::keys::PublicKey;
 use wattle_market::interval::Timestamp;
+use wattle_reports::checks::fault;
 use wattle_words::moment::minute_text;
 
 use super::Setup;

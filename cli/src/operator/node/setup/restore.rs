@@ -17,11 +17,11 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use tr::tr;
-use wattle_checks::membership::list;
 use wattle_client::local::BACKUP_FOLDER;
 use wattle_client::roster::{self, Roster};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::NodeId;
+use wattle_reports::checks::membership::list;
 use wattle_words::shown;
 
 use super::answers::{NODE_FOLDER, Progress};

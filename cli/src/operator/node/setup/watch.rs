@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use tr::tr;
-use wattle_checks::fault;
 use wattle_client::api::FaultCode;
 use wattle_client::{Client, Credentials};
+use wattle_reports::checks::fault;
 
 use super::Setup;
 use crate::shared::client::park::{Park, REGISTRAR_KEY};

@@ -71,7 +71,7 @@ impl Changes {
             .kept_since
             .filter(|_| !calculated.overwritten.is_empty());
         plan.notes.extend(since.map(|start| {
-            let time = wattle_checks::billing::time_argument(start, park.offset());
+            let time = wattle_reports::checks::billing::time_argument(start, park.offset());
             tr!(
                 "closed months keep the old ratios and terms. To correct them too, import the \
                  changed rows with --from {} --replace=all",

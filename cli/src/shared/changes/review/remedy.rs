@@ -86,7 +86,7 @@ pub(super) fn remedy(
             format!(
                 "wattle correct move-out --point {} --at {} --reason TEXT",
                 point.0,
-                wattle_checks::billing::time_argument(from, park.offset())
+                wattle_reports::checks::billing::time_argument(from, park.offset())
             )
         ),
         (Rejection::AfterFinal, Action::ReplaceMeter { .. } | Action::ResetRegister { .. })

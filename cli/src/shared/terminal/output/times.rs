@@ -1,8 +1,8 @@
 //! Adds readable times beside the interval numbers in JSON.
 
 use serde_json::Value;
-use wattle_checks::billing::time_argument;
 use wattle_market::interval::DeliveryInterval;
+use wattle_reports::checks::billing::time_argument;
 
 /// The keys under which the tenants' commands print an interval.
 const KEYS: [&str; 10] = [

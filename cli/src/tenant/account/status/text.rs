@@ -3,12 +3,12 @@
 use std::io::{self, Write};
 
 use tr::tr;
-use wattle_checks::price::{self, grid_price};
 use wattle_client::api::{ClearedInterval, Registry};
 use wattle_formats::registration::Role;
 use wattle_market::exposure::energy_per_interval;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Price;
+use wattle_reports::checks::price::{self, grid_price};
 use wattle_reports::labels::role_name;
 use wattle_reports::offers::{Offer, period_text};
 use wattle_reports::trading;

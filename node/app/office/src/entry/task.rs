@@ -331,7 +331,7 @@ impl<'a> Task<'a> {
     }
 
     fn time_argument(&self, at: DeliveryInterval) -> String {
-        wattle_checks::billing::time_argument(at, self.park.offset())
+        wattle_reports::checks::billing::time_argument(at, self.park.offset())
     }
 }
 

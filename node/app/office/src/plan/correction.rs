@@ -4,33 +4,21 @@
 //! and on the open months. `Pricing` compares the corrected bills of a closed month with what was
 //! charged, and records the actions that it applied. The open months' actions are signed.
 
-#[cfg(feature = "correction")]
 mod actions;
-#[cfg(feature = "correction")]
 mod archive;
 mod input;
-#[cfg(feature = "correction")]
 mod open_months;
-#[cfg(feature = "correction")]
 mod pricing;
-#[cfg(feature = "correction")]
 mod reach;
 mod recorded;
-#[cfg(feature = "correction")]
 mod request;
-#[cfg(feature = "correction")]
 mod restart;
-#[cfg(feature = "correction")]
 mod tenancy;
-#[cfg(feature = "correction")]
 mod working_copy;
 
-#[cfg(feature = "correction")]
 pub(crate) use archive::calculate_open;
-#[cfg(feature = "correction")]
 pub use archive::{Archive, EarlierCorrections, calculate};
 pub use input::{Correction, Input, LateBill, Restart, SetupChange, Tenancy};
-#[cfg(feature = "correction")]
 pub use pricing::Pricing;
 pub use recorded::RecordedActions;
 

@@ -59,7 +59,7 @@ pub(super) fn mismatch(
         tr!("the tenants who sell lose {}", shown::money(-loss))
     };
     let plants = reconciliation.solar.iter().flat_map(|it| &it.plants);
-    let from = wattle_checks::billing::time_argument(status.first, park.offset());
+    let from = wattle_reports::checks::billing::time_argument(status.first, park.offset());
     // One price for all would charge an old plant for a new one's lower price.
     if registry.shares_solar(status.first) && (plants.count() > 1 || feed_in != terms.feed_in) {
         return Some(tr!(

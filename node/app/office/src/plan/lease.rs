@@ -2,7 +2,6 @@
 
 mod average;
 
-#[cfg(feature = "correction")]
 pub(crate) use average::formula_price;
 pub use average::price_month;
 pub(crate) use average::{energy_charge, outdated_averages, unpriced};

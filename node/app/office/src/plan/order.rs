@@ -4,8 +4,6 @@ use tr::tr;
 use wattle_formats::rejection::Rejection;
 use wattle_market::collateral::bundle_collateral;
 
-use wattle_checks::order::{self, CheckTime, OrderRefusal};
-use wattle_checks::price::{PoolHistory, PriceSource, grid_price, worst_case};
 use wattle_client::api::{MeasuredInterval, OpenOrder};
 use wattle_formats::event::{Action, OrderChange, OrderId, OrderItem, OrderWithMinimum};
 use wattle_formats::registration::{MeterKind, ParticipantId, RuleSet};
@@ -18,6 +16,8 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::uncontracted;
 use wattle_market::units::{Money, Price, WattHours};
+use wattle_reports::checks::order::{self, CheckTime, OrderRefusal};
+use wattle_reports::checks::price::{PoolHistory, PriceSource, grid_price, worst_case};
 use wattle_reports::offers::is_same_time;
 use wattle_words::shown;
 

@@ -206,7 +206,8 @@ pub fn correction(
 
     let mut plan = Plan::default();
     let mut add = |participant, signed: i64, reference: String| {
-        let whose = wattle_checks::participant::ParticipantLabel::of(park.registry, participant);
+        let whose =
+            wattle_reports::checks::participant::ParticipantLabel::of(park.registry, participant);
         plan.show(
             whose.to_string(),
             format!("{}, {reference}", shown::money(signed.into())),

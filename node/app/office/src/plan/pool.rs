@@ -3,7 +3,6 @@
 //! Limits cannot move the pool price, so they can only remove trades.
 
 use tr::tr;
-use wattle_checks::price::{PoolHistory, PriceSource, grid_price};
 use wattle_client::api::{RegisteredPoint, SettledLine};
 use wattle_formats::event::{Action, ScheduleEntry};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
@@ -11,6 +10,7 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::settlement::PostingKind;
 use wattle_market::units::Price;
+use wattle_reports::checks::price::{PoolHistory, PriceSource, grid_price};
 use wattle_reports::trading::with_uplift;
 use wattle_words::shown;
 

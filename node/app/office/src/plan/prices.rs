@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use tr::tr;
-use wattle_checks::price_change::PriceChange;
 use wattle_client::api::RegisteredTariff;
 use wattle_formats::billing::MonthCloseTerms;
 use wattle_formats::event::Action;
@@ -17,6 +16,7 @@ use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_market::units::{Money, Price};
 use wattle_reports::bands::{self, Bands};
+use wattle_reports::checks::price_change::PriceChange;
 use wattle_words::shown;
 
 use super::derive::tariff_at;

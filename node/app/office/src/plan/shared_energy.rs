@@ -223,7 +223,6 @@ pub(crate) fn sharing(
 
 /// The books with which a closed month is drafted again. If it shared losses although nothing
 /// measured its export, it took that for zero, and a correction keeps it so.
-#[cfg(feature = "correction")]
 pub(crate) fn books_for_correction(
     recorded: SharedEnergy,
     registry: &wattle_client::api::Registry,
@@ -239,7 +238,6 @@ pub(crate) fn books_for_correction(
 
 /// The rate of a closed month whose inputs were corrected. `before` is that month without any
 /// correction, if it shared losses.
-#[cfg(feature = "correction")]
 pub(crate) fn corrected_rate_bp(
     draft: &DraftMonth,
     reconciliation: &Reconciliation,

@@ -1,7 +1,6 @@
 //! The utility's bill to the park, or its replacement.
 
 use tr::tr;
-use wattle_checks::billing::{bill_mismatch, describe};
 use wattle_client::api::{BillingStatus, ClosedMonth, DraftMonth, FlagKind, MonthState};
 use wattle_formats::bill::LineKind;
 use wattle_formats::billing::UtilityBill;
@@ -10,6 +9,7 @@ use wattle_formats::record::UtilityLines;
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, Price, WattHours};
+use wattle_reports::checks::billing::{bill_mismatch, describe};
 use wattle_words::{moment::of_month, shown};
 
 use super::correction::{Correction, Input, LateBill};

@@ -9,7 +9,6 @@ mod point;
 
 use std::collections::BTreeMap;
 
-use wattle_checks::reconciliation;
 use wattle_client::api::Extent;
 use wattle_formats::bill::{Bill, BilledMeter, LineKind, Section};
 use wattle_formats::books::{
@@ -20,6 +19,7 @@ use wattle_formats::registration::{ParticipantId, Point};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
+use wattle_reports::checks::reconciliation;
 use wattle_state::State;
 use wattle_state::billing::MonthDraft;
 use wattle_words::moment::of_month;

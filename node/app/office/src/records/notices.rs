@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use tr::tr;
-use wattle_checks::{draft, reconciliation};
 use wattle_client::api::{Draft, DraftBill, DraftMonth, FlagKind, Registry};
 use wattle_formats::bill::{BilledMeter, LineKind};
 use wattle_formats::books::Reconciliation;
@@ -11,6 +10,7 @@ use wattle_formats::record::{HandReadPool, SharedEnergy};
 use wattle_formats::registration::{ParticipantId, Point, Role};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_reports::account::Customer;
+use wattle_reports::checks::{draft, reconciliation};
 use wattle_reports::invoice::Bill;
 use wattle_state::State;
 use wattle_state::billing::{PeriodEnd, Rehearsal};

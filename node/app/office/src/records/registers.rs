@@ -1,11 +1,11 @@
 //! A meter's recorded values, read from a ledger's state.
 
-use wattle_checks::energy_balance::Total;
 use wattle_client::api::{BillingReadings, Extent, MeterRegisters, RegisterSegment};
 use wattle_formats::event::Reading;
 use wattle_formats::limits::READING_AGE_INTERVALS_MAX;
 use wattle_formats::registration::{Meter, MeterId, Ratio};
 use wattle_market::interval::DeliveryInterval;
+use wattle_reports::checks::energy_balance::Total;
 use wattle_state::State;
 
 /// A meter's values in a period, unless the meter is unknown.

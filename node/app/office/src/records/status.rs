@@ -1,9 +1,9 @@
 //! The state of the month-end work, read from a ledger's state.
 
-use wattle_checks::draft::unclosed_months;
 use wattle_client::api::{BillingStatus, Extent, PendingNote};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::point::PointId;
+use wattle_reports::checks::draft::unclosed_months;
 use wattle_state::State;
 
 /// The unclosed months, pending notes and contracts, as `only` or else the office may see them.

@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use wattle_checks::{draft, reconciliation};
 use wattle_client::api::{Extent, Registry};
 use wattle_formats::books::{Books, Check, CheckCode, Reconciliation};
 use wattle_formats::event::Action;
@@ -13,6 +12,7 @@ use wattle_formats::registration::{Participant, Role};
 use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_market::invoice::round_to_fen;
 use wattle_market::units::Money;
+use wattle_reports::checks::{draft, reconciliation};
 use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_state::State;
 use wattle_state::billing::{MonthDraft, Rehearsal};

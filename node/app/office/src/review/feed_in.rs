@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tr::tr;
-use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::Registry;
 use wattle_formats::event::Action;
 use wattle_formats::spot::SpotTerms;
@@ -14,6 +13,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::units::Price;
+use wattle_reports::checks::participant::ParticipantLabel;
 use wattle_reports::labels::point_name;
 use wattle_words::shown;
 

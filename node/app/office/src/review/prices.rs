@@ -1,8 +1,6 @@
 //! The guards on the park's prices and on leases.
 
 use tr::tr;
-use wattle_checks::billing::time_argument;
-use wattle_checks::price_change::PriceChange;
 use wattle_formats::edition::{INCLUSIVE_LEASES, READING_PERIODS, REGISTER_RULES};
 use wattle_formats::event::Action;
 use wattle_formats::lease::Lease;
@@ -11,6 +9,8 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::resale::BillingTerms;
 use wattle_market::units::{Money, Price};
+use wattle_reports::checks::billing::time_argument;
+use wattle_reports::checks::price_change::PriceChange;
 use wattle_reports::labels::point_name;
 use wattle_reports::leases;
 use wattle_words::{moment, shown};

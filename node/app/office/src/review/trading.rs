@@ -3,9 +3,6 @@
 use std::collections::BTreeSet;
 
 use tr::tr;
-use wattle_checks::advice::{Warning, is_usual_contract_price};
-use wattle_checks::order::high_limit_warning;
-use wattle_checks::price::highest_grid_price;
 use wattle_formats::event::{OrderChange, OrderItem};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -14,6 +11,9 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::SupplyPrice;
 use wattle_market::units::{Money, Price};
+use wattle_reports::checks::advice::{Warning, is_usual_contract_price};
+use wattle_reports::checks::order::high_limit_warning;
+use wattle_reports::checks::price::highest_grid_price;
 use wattle_words::shown;
 
 use super::Examiner;

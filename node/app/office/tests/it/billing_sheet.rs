@@ -13,7 +13,6 @@ pub(crate) mod workbook;
 
 use std::sync::{LazyLock, Mutex};
 
-use wattle_checks::draft;
 use wattle_client::api::Extent;
 use wattle_formats::edition::EDITIONS;
 use wattle_office::Fields;
@@ -21,6 +20,7 @@ use wattle_office::billing_sheet::{Conversion, SheetAmounts};
 use wattle_office::entry::task;
 use wattle_office::review::review;
 use wattle_office::upload::Upload;
+use wattle_reports::checks::draft;
 use wattle_reports::comparison::Comparison;
 
 use super::office::{Office, at, uniform};

@@ -9,7 +9,6 @@ mod month_end;
 use std::cell::OnceCell;
 use std::sync::{LazyLock, Mutex};
 
-use wattle_checks::{draft, reconciliation};
 use wattle_client::api::{ClosedMonth, Draft, Extent, RegisteredTariff, Registry, WaitingRequest};
 use wattle_defaults::park::{TARIFF, UTC_OFFSET_MINUTES};
 use wattle_formats::bill::Note;
@@ -43,6 +42,7 @@ use wattle_office::review::{Reviewed, review};
 use wattle_office::upload::{Kind, Parsed, readings};
 use wattle_office::{Fields, Park, Records};
 use wattle_reports::account::Customer;
+use wattle_reports::checks::{draft, reconciliation};
 use wattle_reports::closing::Closing;
 use wattle_reports::invoice::Bill;
 use wattle_reports::offline::LoggedAccounts;

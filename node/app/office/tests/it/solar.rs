@@ -1,6 +1,5 @@
 //! A park with an investor's hand-read roof: its rating, its own feed-in price and its exports.
 
-use wattle_checks::order::CheckTime;
 use wattle_client::api::OpenOrder;
 use wattle_formats::bill::LineKind;
 use wattle_formats::books::{CheckCode, CheckOutcome, ImpossibleOutput, Observed, Reconciliation};
@@ -16,6 +15,7 @@ use wattle_market::units::WattHours;
 use wattle_office::plan::order::{self, Execution, Trader};
 use wattle_office::plan::plant_terms;
 use wattle_office::review::Reviewed;
+use wattle_reports::checks::order::CheckTime;
 use wattle_reports::invoice::Bill;
 use wattle_words::document::Report as _;
 

@@ -4,8 +4,6 @@ use std::collections::BTreeSet;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::billing::{inactive, stage};
-use wattle_checks::fault::describe;
 use wattle_client::api::{BackupStatus, Fault};
 use wattle_client::api::{DraftMonth, FlagKind, MonthState};
 use wattle_formats::books::Reconciliation;
@@ -17,6 +15,8 @@ use wattle_office::plan::approval::{self, Review, Unsigned};
 use wattle_office::plan::pass_on;
 use wattle_office::{Fields, Park};
 use wattle_reports::alerts::{Alert, Event, Kind};
+use wattle_reports::checks::billing::{inactive, stage};
+use wattle_reports::checks::fault::describe;
 use wattle_reports::payment::Date;
 use wattle_words::shown;
 

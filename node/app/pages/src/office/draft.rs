@@ -2,7 +2,6 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::billing::stage;
 use wattle_client::api::{Draft, DraftMonth, MonthState};
 use wattle_formats::bill::LineKind;
 use wattle_formats::books::Reconciliation;
@@ -14,6 +13,7 @@ use wattle_office::plan::derive::{self, Derived};
 use wattle_office::plan::{Doubt, DoubtCode, pass_on, shared_energy};
 use wattle_office::{Fields, Park};
 use wattle_reports::account::Customer;
+use wattle_reports::checks::billing::stage;
 use wattle_reports::comparison::Comparison;
 use wattle_reports::shared_energy::{rate_formula, table};
 use wattle_words::shown;

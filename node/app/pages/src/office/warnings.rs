@@ -4,12 +4,12 @@ use std::mem::discriminant;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::billing::describe;
 use wattle_client::api::{DraftMonth, Flag, FlagKind, MonthState};
 use wattle_formats::books::Reconciliation;
 use wattle_market::interval::LocalMonth;
 use wattle_office::Park;
 use wattle_office::plan::approval::{self, Warning};
+use wattle_reports::checks::billing::describe;
 use wattle_reports::draft::is_reconciled;
 
 use super::{collapsible_list, grouped, meters, name, sentence, with_meter_number};

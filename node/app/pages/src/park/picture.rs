@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::node;
 use wattle_formats::registration::MeterKind;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::BuildingId;
 use wattle_market::units::WattHours;
+use wattle_reports::checks::node;
 use wattle_reports::park::Audience;
 use wattle_reports::park::flows::{FlowPeriod, Flows, ParkFlows, ParkTotals};
 use wattle_reports::usage::month_name;

@@ -2,13 +2,13 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::price::PoolHistory;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::event::{Action, ScheduleEntry};
 use wattle_market::point::PointId;
 use wattle_market::units::Price;
 use wattle_office::plan::Plan;
 use wattle_office::plan::pool::Participation;
+use wattle_reports::checks::price::PoolHistory;
 use wattle_reports::schedule::{day_names, period_text};
 use wattle_words::shown;
 

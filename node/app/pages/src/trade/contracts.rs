@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::participant::ParticipantLabel;
-use wattle_checks::price::PoolHistory;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::limits::BROWSER_NOTICE_DAYS_MAX;
 use wattle_formats::supply::{SupplyContract, SupplyOffer, SupplyShare};
@@ -13,6 +11,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::SupplyPrice;
 use wattle_office::plan::{self, contract::OfferRequest};
+use wattle_reports::checks::participant::ParticipantLabel;
+use wattle_reports::checks::price::PoolHistory;
 use wattle_reports::contracts;
 use wattle_reports::contracts::awaited_buyers;
 use wattle_reports::contracts::comparison::{Comparison, Estimate};

@@ -2,8 +2,6 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::order;
-use wattle_checks::price::PoolHistory;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::event::OrderItem;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
@@ -15,6 +13,8 @@ use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
 use wattle_office::plan::order::{Execution, submit};
 use wattle_office::plan::{Plan, Refusal};
+use wattle_reports::checks::order;
+use wattle_reports::checks::price::PoolHistory;
 use wattle_reports::offers::{Offer, period_text};
 use wattle_reports::price_basis::PriceBasis;
 use wattle_reports::quote::Quote;

@@ -1,7 +1,7 @@
 //! The wording of alerts.
 
+use crate::checks::fault::describe;
 use tr::tr;
-use wattle_checks::fault::describe;
 use wattle_client::api::{Fault, FaultCode};
 use wattle_market::units::Money;
 use wattle_words::moment;

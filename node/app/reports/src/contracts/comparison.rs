@@ -1,8 +1,8 @@
 //! Compares a solar contract with the surplus pool, which applies without a contract.
 
+use crate::checks::participant::ParticipantLabel;
+use crate::checks::price::{ExpectedPrice, PoolHistory, PriceSource, grid_price};
 use tr::tr;
-use wattle_checks::participant::ParticipantLabel;
-use wattle_checks::price::{ExpectedPrice, PoolHistory, PriceSource, grid_price};
 use wattle_client::api::{ClearedInterval, Registry, SettledLine};
 use wattle_formats::books::narrow;
 use wattle_formats::genesis::Genesis;

@@ -101,7 +101,7 @@ fn utility_bill(demo: &DemoPark, end: DeliveryInterval) -> anyhow::Result<String
 
     let mut charges = 0;
     for (at, energy) in curve(0) {
-        let price = wattle_checks::price::grid_price(
+        let price = wattle_reports::checks::price::grid_price(
             point,
             DeliveryInterval(at),
             (&registry, demo.park.genesis()),

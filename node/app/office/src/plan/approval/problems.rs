@@ -4,13 +4,13 @@
 use crate::directory;
 use crate::plan::pass_on;
 use tr::tr;
-use wattle_checks::billing::describe;
 use wattle_client::api::{DraftMonth, Flag, FlagKind, WaitingRequest};
 use wattle_formats::bill::LineKind;
 use wattle_formats::books::{Check, CheckCode, LIMITS, Overcharge, Reconciliation};
 use wattle_formats::record::Override;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::Price;
+use wattle_reports::checks::billing::describe;
 use wattle_reports::draft::check_of;
 use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_words::shown;

@@ -37,13 +37,11 @@ pub struct Correction {
     #[serde(skip)]
     pub(crate) preceded_by: Vec<Action>,
     #[serde(skip)]
-    #[cfg_attr(not(feature = "correction"), allow(dead_code))]
     pub(super) error: Error,
 }
 
 /// What the months so far have shown about the wrong value.
 #[derive(Debug, Clone, Default, PartialEq)]
-#[cfg_attr(not(feature = "correction"), allow(dead_code))]
 pub(super) enum Error {
     #[default]
     NotReached,

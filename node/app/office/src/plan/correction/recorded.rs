@@ -1,6 +1,5 @@
 //! What a correction did to its closed months. Checking it repeats these actions and no planner, so
 //! the planners can change without invalidating a recorded correction.
-#![cfg_attr(not(feature = "correction"), allow(dead_code))]
 
 use serde::{Deserialize, Serialize};
 use wattle_formats::event::Action;

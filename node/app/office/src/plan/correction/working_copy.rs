@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 
 use tr::tr;
-use wattle_checks::{draft, reconciliation};
 use wattle_client::api::{Extent, Registry};
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::metering::{BillingRead, MeterSetup};
@@ -13,6 +12,7 @@ use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::resale::BillingTerms;
+use wattle_reports::checks::{draft, reconciliation};
 use wattle_state::State;
 use wattle_state::billing::Rehearsal;
 use wattle_state::ledger::Ledger;

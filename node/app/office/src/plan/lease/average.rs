@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tr::tr;
-use wattle_checks::billing::record_command;
 use wattle_client::api::UnclosedMonth;
 use wattle_formats::billing::UtilityBill;
 use wattle_formats::event::Action;
@@ -13,6 +12,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price};
+use wattle_reports::checks::billing::record_command;
 use wattle_reports::labels::point_name;
 use wattle_reports::leases::{average_formula, fixed_price};
 use wattle_words::shown;
@@ -125,7 +125,6 @@ pub(crate) fn outdated_averages(
 }
 
 /// The price that a tariff's formula gives on a month's bill, whatever price the tariff has.
-#[cfg_attr(not(feature = "correction"), allow(dead_code))]
 pub(crate) fn formula_price(
     tariff: TariffId,
     bill: (LocalMonth, &UtilityBill, Money),

@@ -180,7 +180,6 @@ fn unaligned_text(reconciliation: &Reconciliation) -> String {
 
 /// The losses that a closed month shares after a correction of its inputs. They change only by what
 /// the correction changes, because an earlier version may have measured them by other rules.
-#[cfg(feature = "correction")]
 pub(super) fn corrected(
     draft: &DraftMonth,
     now: &Reconciliation,
@@ -208,7 +207,6 @@ pub(super) fn corrected(
 }
 
 /// The rule under which version 0.6 and earlier closed their months.
-#[cfg(feature = "correction")]
 fn without_balance(
     recorded: Option<WattHours>,
     draft: &DraftMonth,

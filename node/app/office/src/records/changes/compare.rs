@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use wattle_checks::reconciliation;
 use wattle_client::api::{
     BrowserChange, ChangeReport, ChangedField as Field, ComparedBill, ComparedMonth,
     RegisteredPoint,
@@ -14,6 +13,7 @@ use wattle_formats::registration::{MeterId, ParticipantId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::units::Money;
+use wattle_reports::checks::reconciliation;
 use wattle_state::State;
 use wattle_state::billing::MonthDraft;
 use wattle_words::moment;

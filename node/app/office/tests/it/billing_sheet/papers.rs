@@ -12,7 +12,7 @@ use super::super::office::{Office, at, month};
 use super::{OCTOBER, ROOF, park};
 
 fn drafts(office: &Office) -> Vec<DraftMonth> {
-    wattle_checks::draft::review(
+    wattle_reports::checks::draft::review(
         office.state(),
         &office.state().clone().into_draft(),
         Extent::default(),

@@ -5,7 +5,6 @@ mod parks;
 
 use std::collections::BTreeMap;
 
-use wattle_checks::reconciliation;
 use wattle_formats::books::{
     Booking, Books, Check, CheckCode, CheckOutcome, Overcharge, OverchargeAnswer, Reconciliation,
     TenantExcess,
@@ -14,6 +13,7 @@ use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
 use wattle_market::settlement::ParkTerms;
 use wattle_market::units::{Money, Price};
+use wattle_reports::checks::reconciliation;
 
 use super::super::curves::{Clerk, Entered, MainMeter, interval, start_of};
 use super::super::office::Office;

@@ -1,6 +1,5 @@
 //! What a clerk opens before an approval: the checklist, the draft with its bills, and the planner.
 
-use wattle_checks::draft;
 use wattle_client::api::DraftMonth;
 use wattle_client::api::{BackupStatus, Draft, Extent};
 use wattle_formats::edition::EDITIONS;
@@ -15,6 +14,7 @@ use wattle_office::plan::{approval, derive};
 use wattle_office::records::{reconcile_drafts, status_of};
 use wattle_pages::office::checklist::Checklist;
 use wattle_pages::office::draft::{Drafted, render};
+use wattle_reports::checks::draft;
 
 use super::Office;
 

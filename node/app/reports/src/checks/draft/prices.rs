@@ -8,8 +8,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
 use wattle_state::State;
 
-use crate::energy_balance::Period;
-use crate::price_change::{AVERAGE, Bounds, DEMAND, FEED_IN, SURCHARGE};
+use crate::checks::energy_balance::Period;
+use crate::checks::price_change::{AVERAGE, Bounds, DEMAND, FEED_IN, SURCHARGE};
 
 /// Monthly tariff updates stay well below this change, in percent.
 const JUMP_PERCENT: u64 = 30;

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::*;
-use crate::fault::tests::status;
+use crate::checks::fault::tests::status;
 
 /// The voters, learners and absent machines of a park whose office has node 1.
 #[derive(Debug, Clone, Default)]

@@ -2,7 +2,7 @@
 
 use wattle_client::api::{Fault, FaultCode, Status};
 
-use crate::membership::{has_majority, reaches_leader};
+use crate::checks::membership::{has_majority, reaches_leader};
 
 /// Sorts the faults, and moves each that follows from another into that one's consequences.
 /// `status` is that of the node whose list this is.

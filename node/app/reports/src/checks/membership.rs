@@ -9,8 +9,8 @@ use wattle_client::api::{FaultCode, Registry, Status};
 use wattle_formats::nodes::NodeStanding;
 use wattle_formats::registration::NodeId;
 
-use crate::fault::{describe, detect};
-use crate::problem::Problem;
+use crate::checks::fault::{describe, detect};
+use crate::checks::problem::Problem;
 
 /// The fewest voters that tolerate the loss of one.
 pub const VOTERS_MIN: usize = 3;

@@ -6,7 +6,7 @@ use wattle_formats::registration::{MeterId, NodeId};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
 use wattle_words::moment::{interval_text, minute_text};
 
-use crate::node::{CERTIFICATE_DAYS_MIN, FREE_BYTES_MIN, days_until, is_left_running};
+use crate::checks::node::{CERTIFICATE_DAYS_MIN, FREE_BYTES_MIN, days_until, is_left_running};
 
 /// The longest normal delay in real time. With enough voters, sealing takes under a second, as does
 /// a reading in a testnet.

@@ -13,7 +13,7 @@ use wattle_client::api::{Fault, FaultCode, Registry, Status};
 use wattle_market::interval::Timestamp;
 use wattle_words::shown;
 
-use crate::problem::Problem;
+use crate::checks::problem::Problem;
 
 /// Everything that can be detected in one node's answers, before it is [reduced](reduce). `now` is
 /// real time.
@@ -250,7 +250,7 @@ fn remedy(fault: &Fault) -> String {
             node
         ),
         FaultCode::LedgerContradicted | FaultCode::LedgerForked => {
-            crate::node::divergence(String::new()).mend
+            crate::checks::node::divergence(String::new()).mend
         }
         FaultCode::NodeCloned => tr!(
             "add the stopped machine as a new node with `wattle node register --listen ADDRESS`, \

@@ -9,7 +9,7 @@ use wattle_market::units::Price;
 use wattle_words::moment::{minute_text, plain_text};
 use wattle_words::shown::{self, energy};
 
-use crate::problem::Problem;
+use crate::checks::problem::Problem;
 
 /// An interval as a command argument.
 pub fn time_argument(at: DeliveryInterval, offset: i16) -> String {

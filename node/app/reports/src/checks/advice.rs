@@ -10,7 +10,7 @@ use wattle_market::settlement::supply::SupplyPrice;
 use wattle_market::units::Price;
 use wattle_words::shown::unit_price;
 
-use crate::price::grid_price;
+use crate::checks::price::grid_price;
 
 /// A limit that compares badly with the grid: the order's price, then the grid's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -12,16 +12,13 @@
 //! - `reconciliation`: closed and drafted months, from the books and a state
 //! - `participant`: how messages refer to a participant
 //!
-//! # What this package does not do
+//! # What this module does not do
 //! It makes no requests: responses are passed as arguments. It changes nothing, and the ledger may
 //! still reject an action that passes these checks.
-#![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod advice;
 pub mod billing;
-#[cfg(feature = "draft")]
 pub mod draft;
-#[cfg(feature = "draft")]
 pub mod energy_balance;
 pub mod fault;
 pub mod membership;
@@ -31,10 +28,4 @@ pub mod participant;
 pub mod price;
 pub mod price_change;
 mod problem;
-#[cfg(feature = "draft")]
 pub mod reconciliation;
-
-/// Enables translation of this package's messages.
-pub fn enable_translation() {
-    tr::set_translator!(wattle_words::language::CatalogTranslator);
-}

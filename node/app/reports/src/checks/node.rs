@@ -5,9 +5,9 @@ use wattle_client::api::{Fault, FaultCode, Registry, Sealing, Status};
 use wattle_market::interval::Timestamp;
 use wattle_words::moment::{self, interval_text};
 
-use crate::fault::{describe, detect, reduce};
-use crate::participant::ParticipantLabel;
-pub use crate::problem::Problem;
+use crate::checks::fault::{describe, detect, reduce};
+use crate::checks::participant::ParticipantLabel;
+pub use crate::checks::problem::Problem;
 
 /// Less free disk space than this is reported as a fault. A node stops when its disk is full.
 pub const FREE_BYTES_MIN: u64 = 1024 * 1024 * 1024;
@@ -17,7 +17,7 @@ const DAY_MS: i64 = 24 * 3_600_000;
 
 /// The faults that one node's answers show, without missing precautions; `now` is real time.
 pub fn all(status: &Status, registry: &Registry, now: Timestamp) -> Vec<Problem> {
-    let faults = crate::fault::of_answers(status, Some(registry), now);
+    let faults = crate::checks::fault::of_answers(status, Some(registry), now);
     let shown = reduce(faults, status).into_iter();
     let problems = shown.flat_map(|fault| match fault.code {
         FaultCode::MetersSilent => meters(status, Some(registry)),

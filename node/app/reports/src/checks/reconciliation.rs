@@ -9,7 +9,7 @@ use wattle_market::interval::LocalMonth;
 use wattle_state::State;
 use wattle_state::billing::{MonthDraft, MonthStatus};
 
-use crate::draft::is_available;
+use crate::checks::draft::is_available;
 
 /// The closed months that `is_wanted` selects.
 pub fn closed(

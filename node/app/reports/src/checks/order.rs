@@ -16,7 +16,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::{moment, shown};
 
-use crate::price::worst_case;
+use crate::checks::price::worst_case;
 
 /// A limit above this multiple of the grid price was probably entered in the wrong unit.
 const GRID_PRICE_MULTIPLE_MAX: i64 = 3;

@@ -12,7 +12,7 @@ use wattle_market::units::WattHours;
 use wattle_state::State;
 use wattle_state::billing::{Gap, MonthDraft, PeriodEnd};
 
-use crate::energy_balance::Total;
+use crate::checks::energy_balance::Total;
 
 /// A gap of this many intervals can hide a peak, so it needs the office's attention.
 const LONG_GAP: u64 = 4 * DeliveryInterval::PER_HOUR;

@@ -23,8 +23,8 @@ use wattle_state::billing::{MonthDraft, MonthStatus};
 use wattle_state::journal::AccountId;
 use wattle_words::moment;
 
-use crate::energy_balance::Total;
-use crate::reconciliation;
+use crate::checks::energy_balance::Total;
+use crate::checks::reconciliation;
 
 /// Whether the billing rules have taken effect.
 pub fn is_available(state: &State) -> bool {
