@@ -9,7 +9,6 @@ const CHINA: i16 = 480;
 
 /// The limits of one month.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Daylight {
     /// The hour before which the sun has risen nowhere.
     pub first_hour: u8,

@@ -16,7 +16,6 @@ use crate::units::WattHours;
 
 /// A point's total and green consumption, in watt-hours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct PointUse {
     /// Total consumption, excluding battery charging.
     pub used: i128,
@@ -52,7 +51,6 @@ impl PointUse {
 
 /// The park's sums, in watt-hours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct ParkUse {
     /// Total generation.
     pub generated: i128,

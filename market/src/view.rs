@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum View {
     /// A true-up belongs to the bill that carries it, and notes are left out. This never changes.
     #[default]
@@ -31,7 +30,6 @@ pub enum View {
     bincode::Decode,
 )]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Withheld {
     /// Green energy, because readings are awaited. Up to version 0.4, a note had this effect too.
     GreenEnergy,

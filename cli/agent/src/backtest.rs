@@ -31,7 +31,6 @@ const OUTAGE_EVERY: u64 = 29;
 
 /// How a battery is run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Strategy {
     /// No battery.
     Nothing,
@@ -47,7 +46,6 @@ pub enum Strategy {
 
 /// A historical period on which to evaluate strategies.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Backtest<'a> {
     /// The site.
     pub site: &'a Site,
@@ -79,7 +77,6 @@ pub struct Backtest<'a> {
 
 /// What a battery did in one measured interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Dispatch {
     /// The interval.
     pub interval: DeliveryInterval,
@@ -91,7 +88,6 @@ pub struct Dispatch {
 
 /// Why a backtest cannot run.
 #[derive(Clone, Debug, PartialEq, Error)]
-#[non_exhaustive]
 pub enum BacktestError {
     /// The site is invalid.
     #[error(transparent)]

@@ -15,7 +15,6 @@ pub struct Deliveries {
 
 /// Consecutive intervals in which a plan delivers less than was sold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Shortfall {
     /// The first interval.
     pub first: DeliveryInterval,

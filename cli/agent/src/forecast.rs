@@ -50,7 +50,6 @@ const SCENARIO_COUNT: usize = 20;
 
 /// Why there is no forecast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-#[non_exhaustive]
 pub enum ForecastError {
     /// No reading of the last weeks.
     #[error("{}", tr!("there are no readings in the weeks before {0}; provide at least one day of readings, preferably four weeks", now))]

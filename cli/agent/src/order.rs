@@ -17,7 +17,6 @@ const MIN_ORDER_WH: f64 = 1_000.0;
 
 /// An order of the agent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Order {
     /// When the energy is delivered.
     pub interval: DeliveryInterval,

@@ -43,7 +43,6 @@ pub struct FlexibleLoad {
 
 /// A plan's inputs other than the site.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Situation<'a> {
     /// The load forecast, excluding flexible loads. The plan starts at its first interval.
     pub load: &'a Forecast,
@@ -94,7 +93,6 @@ impl<'a> Situation<'a> {
 /// The reason for a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Reason {
     /// There is a solar surplus, which is worth more later.
     StoresSun,
@@ -124,7 +122,6 @@ pub enum Reason {
 
 /// One step of a plan: a single interval or, further ahead, several. Energies are expected values.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct Step {
     /// Its first quarter hour.
     pub from: DeliveryInterval,
@@ -153,7 +150,6 @@ pub struct Step {
 /// Why a plan falls back to the timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum FallbackReason {
     /// The program was not solved in time.
     #[error("{}", tr!("optimization timed out, so the battery follows a time-of-use schedule"))]
@@ -165,7 +161,6 @@ pub enum FallbackReason {
 
 /// What to do in the next hours.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct Plan {
     /// Consecutive steps, in order.
     pub steps: Vec<Step>,
@@ -181,7 +176,6 @@ pub struct Plan {
 
 /// Why there is no plan.
 #[derive(Clone, Debug, PartialEq, Error)]
-#[non_exhaustive]
 pub enum PlanError {
     /// The site is invalid.
     #[error(transparent)]

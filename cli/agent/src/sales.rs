@@ -24,7 +24,6 @@ const PAST: u64 = 8 * DeliveryInterval::PER_DAY;
 
 /// What a settled interval shows about the neighbors' demand, with the stored energy that it sold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Demand {
     /// They would have bought no more.
     Met(WattHours),
@@ -34,7 +33,6 @@ pub enum Demand {
 
 /// The ratings that limit sales, in watts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Ratings {
     own_export: u32,
     neighbors_import: u32,
@@ -42,7 +40,6 @@ pub struct Ratings {
 
 /// The sales that a plan may count on.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Sales {
     first: DeliveryInterval,
     /// Each interval's price and greatest quantity.

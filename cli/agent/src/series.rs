@@ -17,7 +17,6 @@ pub struct Series {
 
 /// Why readings cannot form a series.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-#[non_exhaustive]
 pub enum SeriesError {
     /// The first and last readings are implausibly far apart.
     #[error("{}", tr!("readings {0} and {1} are more than 40 years apart; correct or remove the wrong date", first, last))]

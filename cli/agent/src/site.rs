@@ -46,7 +46,6 @@ impl Critical {
 
 /// A site's fixed configuration.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Site {
     /// Its battery.
     pub battery: Battery,
@@ -73,7 +72,6 @@ pub struct Site {
 
 /// Why a site is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Error)]
-#[non_exhaustive]
 pub enum SiteError {
     /// A capacity below zero.
     #[error("{}", tr!("invalid battery capacity {0}; enter a positive number", _0))]

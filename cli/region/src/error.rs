@@ -6,7 +6,6 @@ use tr::tr;
 
 /// Why a regional command could not do its work.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum Error {
     /// An argument, the roster or the environment is invalid. The text includes the remedy.
     #[error("{0}")]

@@ -14,7 +14,6 @@ use wattle_words::table::Table;
 
 /// A document of an earlier export that follows the point of the restore.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct DroppedEntry {
     /// Its entry in the earlier export.
     pub entry: u64,
@@ -33,7 +32,6 @@ pub struct DroppedEntry {
 /// The kinds of documents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum DroppedKind {
     /// Money received.
     Deposit,

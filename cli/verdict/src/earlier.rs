@@ -18,7 +18,6 @@ pub struct EarlierCopy {
 
 /// How an export relates to an earlier copy. Exactly one of the two fields is set.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Continuity {
     /// The checkpoint that the export must extend.
     pub checkpoint: Option<Checkpoint>,

@@ -87,7 +87,6 @@ pub struct Verdict<'a> {
 
 /// How the bills of a whole export are opened.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum BillAccess {
     /// With `wattle bill` and these options, which name the export and the policy.
     Command(String),

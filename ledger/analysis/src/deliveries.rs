@@ -14,7 +14,6 @@ use wattle_market::units::Money;
 
 /// An invoice, as proof of payment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Invoiced {
     /// Its entry in the log.
     pub entry: u64,
@@ -24,7 +23,6 @@ pub struct Invoiced {
 
 /// Deliveries of a month.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Deliveries {
     /// Watt-hours by generating point and consumer.
     pub rows: BTreeMap<(PointId, ParticipantId), i128>,

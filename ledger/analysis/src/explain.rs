@@ -31,7 +31,6 @@ use wattle_state::ledger::Ledger;
 /// The inputs and calculation of one settlement. Energy is in Wh, prices in micro-yuan per kWh and
 /// money in nano-yuan. Entries are identified by their index in the log.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct Explanation {
     /// The log's origin.
     pub origin: String,
@@ -101,7 +100,6 @@ pub struct Explanation {
 
 /// The changes that final settlement made for the point.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct Adjustment {
     /// The leaf of the final run.
     pub entry: u64,
@@ -128,7 +126,6 @@ impl Adjustment {
 
 /// The result of the initial settlement.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct InitialSettlement {
     /// Its leaf.
     pub entry: u64,
@@ -146,7 +143,6 @@ pub struct InitialSettlement {
 
 /// One meter's data in the initial and final settlements.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct MeterChange {
     /// In the initial settlement, or `None` if that was on hold.
     pub before: Option<MeterUsed>,
@@ -156,7 +152,6 @@ pub struct MeterChange {
 
 /// The prices used, and the entries that set them.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct TermsUsed {
     /// The point's, pinned at gate closure.
     pub point: PointTerms,
@@ -185,7 +180,6 @@ pub struct TermsUsed {
 
 /// An interval's spot price, and the formula that derives the point's price from it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct MarketUsed {
     /// The spot price.
     pub price: Price,
@@ -201,7 +195,6 @@ pub struct MarketUsed {
 
 /// One meter's energy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct MeterUsed {
     /// The meter.
     pub meter: MeterId,
@@ -293,7 +286,6 @@ impl Basis {
 
 /// A register reading and its signer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct RegisterRead {
     /// It was read at the end of this interval.
     pub interval: DeliveryInterval,
@@ -309,7 +301,6 @@ pub struct RegisterRead {
 
 /// A reading that the registrar corrected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Correction {
     /// The original register value.
     pub register: WattHours,
@@ -321,7 +312,6 @@ pub struct Correction {
 
 /// A break in a meter's register during an interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Restart {
     /// The cause of the break.
     pub kind: RestartKind,
@@ -351,7 +341,6 @@ pub enum RestartKind {
 
 /// The gate auction of the interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Auction {
     /// Its leaf.
     pub entry: u64,
@@ -369,7 +358,6 @@ pub struct Auction {
 
 /// The interval's continuous trading, as recorded at gate closure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Continuous {
     /// Its leaf.
     pub entry: u64,
@@ -387,7 +375,6 @@ pub struct Continuous {
 
 /// An order of the point for the interval.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct OrderUsed {
     /// `KEY-SEQUENCE-ITEM`.
     pub order: String,
@@ -416,7 +403,6 @@ pub struct OrderUsed {
 
 /// One trade of an order before its gate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct FillUsed {
     /// Its leaf.
     pub entry: u64,
@@ -462,7 +448,6 @@ pub enum OrderOutcome {
 
 /// One line item: a quantity times a price.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Amount {
     /// The posting it is part of.
     pub kind: PostingKind,
@@ -486,7 +471,6 @@ impl Amount {
 
 /// A certificate bundle of the point's own generation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Issued {
     /// Its leaf.
     pub entry: u64,
@@ -506,7 +490,6 @@ pub struct Issued {
 
 /// Certificates between two points.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Delivery {
     /// One of its two leaves.
     pub entry: u64,
@@ -520,7 +503,6 @@ pub struct Delivery {
 
 /// Why a settlement cannot be explained.
 #[derive(Debug, Error)]
-#[non_exhaustive]
 pub enum ExplainError {
     /// The export cannot be read.
     #[error(transparent)]

@@ -29,7 +29,6 @@ pub use wattle_market::green::{ParkUse, PointUse};
 
 /// A yearly figure that was declared rather than metered.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Declared {
     /// The year.
     pub year: u16,
@@ -48,7 +47,6 @@ pub type OpeningStocks = BTreeMap<DeliveryInterval, Points<Stock>>;
 
 /// The trace of a period.
 #[derive(Debug, Clone, Default, Serialize)]
-#[non_exhaustive]
 pub struct GreenTrace {
     /// The park.
     pub park: ParkUse,

@@ -149,7 +149,6 @@ pub struct GreenUse {
 
 /// A participant's certificates that do not cover their own consumption.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct OtherCertificates {
     /// Sent to neighbors with their energy.
     pub sent: i128,

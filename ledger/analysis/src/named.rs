@@ -12,7 +12,6 @@ use wattle_market::interval::Timestamp;
 
 /// An entry with its time and party.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct AttributedEntry {
     /// Its index.
     pub index: u64,
@@ -27,7 +26,6 @@ pub struct AttributedEntry {
 /// Whom an entry concerns.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum EntryParty {
     /// A participant, with their name if the export has it.
     Participant(ParticipantId, String),

@@ -38,7 +38,6 @@ pub const REPEATED_MIN: u64 = 3;
 
 /// The report.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Surveillance {
     /// The park's name.
     pub park: String,
@@ -113,7 +112,6 @@ pub struct Conduct {
 
 /// Repeated withdrawals for the same side, point and interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct RepeatedWithdrawals {
     /// The owner of the orders.
     pub participant: ParticipantId,
@@ -131,7 +129,6 @@ pub struct RepeatedWithdrawals {
 
 /// One order in a series of repeated withdrawals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct WithdrawnOrder {
     /// Its id.
     #[serde(serialize_with = "as_text")]
@@ -150,7 +147,6 @@ fn as_text<S: serde::Serializer>(order: &OrderId, serializer: S) -> Result<S::Ok
 
 /// A price at which one side would have done better with the grid.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct FarPrice {
     /// The interval.
     pub interval: DeliveryInterval,
@@ -170,7 +166,6 @@ pub struct FarPrice {
 /// day after gate closure, or at the end of the export, because the rules already prevent trades
 /// between registered affiliates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct SelfDealing {
     /// The interval.
     pub interval: DeliveryInterval,
@@ -193,7 +188,6 @@ pub struct SelfDealing {
 
 /// An auction whose result would have differed without a participant's late orders.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Influence {
     /// The interval.
     pub interval: DeliveryInterval,
@@ -217,7 +211,6 @@ pub struct Influence {
 
 /// Why there is no report.
 #[derive(Debug, Error)]
-#[non_exhaustive]
 pub enum SurveillanceError {
     /// The export cannot be read.
     #[error(transparent)]

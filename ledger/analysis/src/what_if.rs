@@ -70,7 +70,6 @@ pub struct Period {
 
 /// One account's actual and hypothetical totals, in nano-yuan.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct AccountComparison {
     /// The participant's name; empty for the park's accounts.
     pub name: String,
@@ -86,7 +85,6 @@ pub struct AccountComparison {
 
 /// The comparison of actual and hypothetical settlements.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct WhatIf {
     /// The park's name.
     pub park: String,
@@ -123,7 +121,6 @@ pub struct WhatIf {
 
 /// Why there is no answer.
 #[derive(Debug, Error)]
-#[non_exhaustive]
 pub enum WhatIfError {
     /// The export cannot be read.
     #[error(transparent)]

@@ -55,7 +55,6 @@ pub struct GenesisBody {
 
 /// What a park needs in order to bill from its first interval, which may then be in the past.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub struct FoundingBilling {
     /// The landlord's account, which owns the residue.
     pub landlord: Participant,

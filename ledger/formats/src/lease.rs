@@ -15,7 +15,6 @@ pub const NO_END: DeliveryInterval = DeliveryInterval(47_482 * DeliveryInterval:
 /// A point's own terms. Where one is absent, the park's applies.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Lease {
     /// The retail tariff.
     pub tariff: TariffId,

@@ -73,7 +73,6 @@ pub struct Record {
 /// A warning that the office overrode when it approved a month.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Override {
     /// The month.
     pub month: LocalMonth,
@@ -93,7 +92,6 @@ pub struct Override {
 
 /// The office's answer to a dispute.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub struct Answer {
     /// The entry of the tenant's event.
     pub dispute: u64,

@@ -10,7 +10,6 @@ const SAMPLE_BYTES: usize = 4_096;
 
 /// The byte order of UTF-16.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ByteOrder {
     /// As Windows writes it.
     Little,

@@ -65,7 +65,6 @@ pub enum SignatureCheck {
 
 /// Why a committed batch was rejected. A rejected batch appends no leaves.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum BatchRefusal {
     /// Its bytes are not a batch.
     #[error("{0}")]

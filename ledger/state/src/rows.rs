@@ -48,7 +48,6 @@ pub trait Rows {
 
 /// Why a row cannot be restored.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum RowError {
     /// The table number is unknown, or the key is empty.
     #[error("unknown table number {0:?}")]

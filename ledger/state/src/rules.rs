@@ -5,7 +5,6 @@ use wattle_market::interval::DeliveryInterval;
 
 /// The rules that settle an interval. Each includes what the earlier ones introduced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Rules {
     /// Legacy: the interval is settled once.
     SingleRun,

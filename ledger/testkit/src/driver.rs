@@ -32,7 +32,6 @@ const DAY_MS: u64 = 86_400_000;
 
 /// A point up to which the log is sealed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Seal {
     /// The number of leaves.
     pub size: u64,

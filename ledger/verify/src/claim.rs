@@ -134,7 +134,6 @@ impl Status {
 
 /// The result of one check, with its reason.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Finding {
     /// The check's name.
     pub claim: &'static str,
@@ -152,7 +151,6 @@ pub struct Finding {
 
 /// A recorded entry that differs from the result of replaying the signed events.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Difference {
     /// Its index.
     pub entry: u64,
@@ -174,7 +172,6 @@ pub enum Unlinked {
 
 /// The results of a verification.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Report {
     /// One finding for each claim, in order.
     pub claims: Vec<Finding>,

@@ -12,7 +12,6 @@ use wattle_formats::log::tiles::{
 /// An export that does not match its checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]
-#[non_exhaustive]
 pub struct ContentMismatch {
     /// The first modified entry, if it can be identified.
     pub entry: Option<u64>,

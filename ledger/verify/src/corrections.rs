@@ -13,7 +13,6 @@ use wattle_state::State;
 
 /// Corrections and disputes in the verified entries. Amounts are nano-yuan and not negative.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct BillingRecord {
     /// Retroactive changes of prices, terms and tenancy.
     pub backdated: Vec<Backdated>,

@@ -17,7 +17,6 @@ use wattle_state::State;
 /// The first delivery intervals for which all entries are available. Totals for earlier intervals
 /// would be incomplete. The default describes a log that is read from its genesis.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CompleteFrom {
     /// For settlements.
     pub settlements: DeliveryInterval,
@@ -64,7 +63,6 @@ pub enum Stage {
 
 /// The data behind the totals of one period.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Coverage {
     /// Park time of the last verified entry.
     pub complete_up_to: Option<Timestamp>,

@@ -45,7 +45,6 @@ pub struct SealAt {
 
 /// The part of a log needed to compute a month's figures.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct MonthPart {
     /// The last seal before orders for the month could be placed. `None` if the log starts later.
     pub begin: Option<SealAt>,

@@ -20,7 +20,6 @@ use wattle_state::ledger::Ledger;
 
 /// A point from which the ledger was continued on new voters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Recovered {
     /// The number of entries kept.
     pub size: u64,
@@ -32,7 +31,6 @@ pub struct Recovered {
 
 /// Entries that someone saw and that a restore discarded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Discarded {
     /// The restore.
     #[serde(flatten)]

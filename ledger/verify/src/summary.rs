@@ -33,7 +33,6 @@ use wattle_ordered::Map;
 
 /// Sums over a log. Energies in Wh, money in nano-yuan.
 #[derive(Debug, Clone, Default, Serialize)]
-#[non_exhaustive]
 pub struct Summary {
     /// The park's name.
     pub park: String,
@@ -114,7 +113,6 @@ pub struct Summary {
 
 /// Recorded evidence.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct ConvictionSummary {
     /// The index of the conviction. The preceding entry is the event with the evidence.
     pub entry: u64,
@@ -151,7 +149,6 @@ pub enum Convicted {
 
 /// The number of block orders with each outcome.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct BundlesSummary {
     /// Accepted.
     pub accepted: u64,
@@ -165,7 +162,6 @@ pub struct BundlesSummary {
 
 /// One call auction, or all continuous trades of an interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct ClearingSummary {
     /// The delivery interval.
     pub interval: DeliveryInterval,
@@ -177,7 +173,6 @@ pub struct ClearingSummary {
 
 /// One participant's totals over all their points.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct ParticipantSummary {
     /// The participant's name.
     pub name: String,

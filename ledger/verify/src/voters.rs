@@ -55,7 +55,6 @@ impl Steps {
 
 /// A step of the membership in the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct VoterStep {
     /// Its leaf.
     pub entry: u64,
@@ -65,7 +64,6 @@ pub struct VoterStep {
 
 /// The voter changes in an export.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct VoterReport {
     /// Steps of the membership in the entries that were read.
     pub steps: u64,

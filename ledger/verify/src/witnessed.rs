@@ -31,7 +31,6 @@ pub struct IndependentCheckpoint {
 
 /// The result of comparing one witnessed checkpoint with the export.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct View {
     /// The size of the witnessed checkpoint.
     pub size: u64,

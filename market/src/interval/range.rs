@@ -8,7 +8,6 @@ use super::{DeliveryInterval, LocalMonth};
 /// The intervals from `first` to `last`, inclusive. It is empty if `last` precedes `first`.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct IntervalRange {
     /// The first interval.
     pub first: DeliveryInterval,

@@ -10,7 +10,6 @@ use crate::units::{Money, Price, WattHours};
 
 /// The limits of one interval. The default limits nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct EstimateLimits {
     /// The points that bear no valley deduction. Their part does not fall on the other sellers.
     pub exempt: Set<PointId>,

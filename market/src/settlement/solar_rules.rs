@@ -8,7 +8,6 @@ use crate::units::Price;
 
 /// The rules of one interval. The default is those of earlier editions.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub struct SolarRules {
     /// Whether the edition applies.
     pub is_active: bool,
@@ -25,7 +24,6 @@ pub struct SolarRules {
 
 /// A plant's own feed-in price.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub struct OwnFeedIn {
     /// The plant's point.
     pub point: PointId,

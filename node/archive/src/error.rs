@@ -7,7 +7,6 @@ use wattle_words::text::one_line;
 
 /// Why a ZIP file cannot be used as an export.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ArchiveError {
     /// It cannot be read.
     #[error(transparent)]

@@ -47,7 +47,6 @@ pub enum Order {
 
 /// A battery's current state.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BatteryState {
     /// Its name.
     pub battery: String,
@@ -90,7 +89,6 @@ pub struct BatteryState {
 
 /// A loss of the grid. It lasts until the grid has been back for five minutes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Outage {
     /// When the gateway noticed it, in park time.
     pub since_ms: Timestamp,
@@ -179,7 +177,6 @@ impl BatteryState {
 /// A limit that the gateway's configuration sets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Limit {
     /// The maximum power.
     Power,

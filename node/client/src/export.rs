@@ -167,7 +167,6 @@ type ReadTile<'a> = dyn Fn(&TilePath) -> Result<Vec<u8>, ExportError> + 'a;
 
 /// How a directory is written.
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct Options {
     /// Whether new full entry bundles are stored in gzip format, which only Wattle reads in place.
     pub compresses: bool,

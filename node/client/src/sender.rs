@@ -35,7 +35,6 @@ pub struct Sender<'a> {
 
 /// A progress notification for the user during a submission.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum Progress<'e> {
     /// An earlier event of the key is still queued, and is sent first.
     Earlier(&'e SignedEvent),
@@ -59,7 +58,6 @@ pub enum Progress<'e> {
 
 /// A committed event and its outcome.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Sent {
     /// The event.
     pub event: SignedEvent,

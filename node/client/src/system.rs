@@ -28,7 +28,6 @@ pub(crate) use native::{connect_local, create_private_directory, has_fixed_mode,
 
 /// Who may read a new file. On Windows, it inherits the access rights of its directory instead.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Readers {
     /// Only the user who creates it.
     Owner,

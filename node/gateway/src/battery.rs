@@ -36,7 +36,6 @@ const COMMAND_TIMEOUT: Duration = Duration::from_secs(55);
 /// `battery` of a device in `gateway.toml`.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct BatteryConfig {
     /// The name by which clients select it.
     pub name: String,

@@ -11,7 +11,6 @@ use wattle_market::interval::Timestamp;
 /// What a problem concerns.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Subject {
     /// A device does not respond, or its response is invalid.
     Device(String),
@@ -68,7 +67,6 @@ impl fmt::Display for Subject {
 
 /// A current problem.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct ActiveProblem {
     /// What it concerns.
     pub subject: Subject,

@@ -47,7 +47,6 @@ struct RawConfig {
 /// One device.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct DeviceConfig {
     /// The device address.
     pub at: String,
@@ -98,7 +97,6 @@ fn every_s() -> u64 {
 
 /// A configuration that was checked.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Config {
     /// Addresses of the park's nodes; the first one that answers is asked.
     pub nodes: Vec<String>,

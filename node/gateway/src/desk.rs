@@ -60,7 +60,6 @@ pub struct Uplink {
 
 /// Why readings have not been recorded yet.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum UplinkError {
     /// The park does not answer or refuses the request.
     #[error(transparent)]

@@ -43,7 +43,6 @@ struct DeviceHealth {
 
 /// `GET /status`.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct Status {
     /// The program's version.
     pub version: String,
@@ -61,7 +60,6 @@ pub struct Status {
 
 /// A device that is read.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct DeviceStatus {
     /// The device address.
     pub at: String,
@@ -73,7 +71,6 @@ pub struct DeviceStatus {
 
 /// A meter of the park.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct MeterStatus {
     /// Its id.
     pub meter: MeterId,

@@ -192,7 +192,6 @@ pub(crate) fn lacks_pairing(profile: Option<&str>) -> bool {
 
 /// Why a device's sample is not accepted.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum MeterError {
     /// The total is implausible after the previous one.
     #[error(

@@ -11,7 +11,6 @@ use wattle_ordered::Map;
 
 /// Counts for one run, or the sum of several.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Coverage {
     /// Runs counted.
     pub runs: u64,

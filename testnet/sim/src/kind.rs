@@ -9,7 +9,6 @@ macro_rules! classify {
     (required: $($required:ident)*; exempt: $($exempt:ident)*;) => {
         /// A kind of action that moves money or energy, or determines how much is moved.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-        #[non_exhaustive]
         pub enum Kind {
             $(#[doc = concat!("[`Action::", stringify!($required), "`].")] $required,)*
         }

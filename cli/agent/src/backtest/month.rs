@@ -11,7 +11,6 @@ use crate::site::{Flow, Site};
 
 /// A month of a backtest.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct Month {
     /// The local month.
     pub month: LocalMonth,

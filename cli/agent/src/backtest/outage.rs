@@ -8,7 +8,6 @@ use crate::site::Battery;
 
 /// The combined results of simulated outages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Outages {
     /// The number of outages.
     pub begun: u32,

@@ -19,7 +19,6 @@ pub enum Subject {
 
 /// Errors of forecasts over 48 hours. Energies are shares of the energy that was measured.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct Score {
     /// Quarter hours that were compared.
     pub quarters: u64,

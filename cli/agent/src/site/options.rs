@@ -12,7 +12,6 @@ use super::{Battery, Critical, Site, SiteError};
 /// The meter whose bill a battery lowers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum ServedMeter {
     /// That of its own metering point.
     #[default]
@@ -31,12 +30,10 @@ pub struct UsableRange {
 /// A text that is not a [`UsableRange`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("{}", tr!("expected the lowest and highest state of charge, such as 10%-95%"))]
-#[non_exhaustive]
 pub struct UsableRangeError;
 
 /// What an owner states about a battery. The rest comes from the [`Supply`].
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct SiteOptions {
     /// The energy at a state of charge of 100%.
     pub capacity: WattHours,
@@ -58,7 +55,6 @@ pub struct SiteOptions {
 
 /// What readings, tariffs and contracts say about the meter that a battery serves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Supply {
     /// Which meter it is.
     pub meter: ServedMeter,

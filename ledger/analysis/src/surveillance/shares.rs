@@ -11,7 +11,6 @@ const BASIS_POINTS: i128 = 10_000;
 
 /// The market shares of a traded volume.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Concentration {
     /// Watt-hours sold, which is what was bought.
     pub volume: i128,
@@ -28,7 +27,6 @@ pub struct Concentration {
 
 /// One participant's part.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Share {
     /// Watt-hours.
     pub quantity: i128,

@@ -9,7 +9,6 @@ const INTERVALS_MIN: i128 = 8;
 
 /// A participant's forward sales and how much of them was not delivered.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct ShortSeller {
     /// The seller.
     pub participant: ParticipantId,

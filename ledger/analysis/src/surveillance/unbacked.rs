@@ -11,7 +11,6 @@ const INTERVALS_MIN: u64 = 8;
 
 /// The trades between one seller and one buyer.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct UnbackedPair {
     /// The seller.
     pub seller: ParticipantId,

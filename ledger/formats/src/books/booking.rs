@@ -14,7 +14,6 @@ use wattle_market::units::{Money, Price, WattHours};
 
 /// The effect of a fact on energy or money.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub enum Booking<'a> {
     /// A point's settlement, which replaces any earlier one of the same interval.
     Point(PointRun<'a>),
@@ -63,7 +62,6 @@ pub enum Booking<'a> {
 
 /// One point's initial or final settlement of an interval.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct PointRun<'a> {
     /// The delivery interval.
     pub interval: DeliveryInterval,
@@ -99,7 +97,6 @@ impl PointRun<'_> {
 
 /// The park's part of an initial or final settlement.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct IntervalRun<'a> {
     /// The delivery interval.
     pub interval: DeliveryInterval,
@@ -113,7 +110,6 @@ pub struct IntervalRun<'a> {
 
 /// The park's sums at a month close.
 #[derive(Debug, Clone, Copy, bincode::Encode, bincode::Decode)]
-#[non_exhaustive]
 pub struct MonthClose {
     /// The month.
     pub month: LocalMonth,
@@ -144,7 +140,6 @@ impl MonthClose {
 
 /// A true-up as the ledger records it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, bincode::Encode, bincode::Decode)]
-#[non_exhaustive]
 pub struct TrueUp {
     /// The meter.
     pub meter: MeterId,

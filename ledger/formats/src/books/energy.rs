@@ -9,7 +9,6 @@ macro_rules! energy {
     ($($(#[$doc:meta])+ $field:ident,)+) => {
         /// Additive totals, in watt-hours and nano-yuan.
         #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-        #[non_exhaustive]
         pub struct Energy {
             $($(#[$doc])+ pub $field: i128,)+
         }

@@ -10,7 +10,6 @@ type Figure = Observed<i128>;
 
 /// The totals of one or more months. Energy is in watt-hours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ParkFigures {
     /// The import from the grid.
     pub imported: Figure,

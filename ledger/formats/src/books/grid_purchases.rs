@@ -6,7 +6,6 @@ use std::ops::AddAssign;
 
 /// The grid energy on some bills and notes, in watt-hours and nano-yuan.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub struct GridPurchases {
     /// The energy.
     pub energy: i128,

@@ -15,7 +15,6 @@ use wattle_market::interval::DeliveryInterval;
 )]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[serde(tag = "basis", content = "value", rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Observed<T> {
     /// Meters give all of it.
     Measured(T),
@@ -79,7 +78,6 @@ impl<T: Add<Output = T>> Add for Observed<T> {
 /// The readings without which the open months have no green share.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct AwaitedReadings {
     /// The first interval that lacks them.
     pub from: DeliveryInterval,

@@ -31,7 +31,6 @@ use wattle_market::units::{Money, Price, WattHours};
 /// One month, restated. Amounts include VAT.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Reconciliation {
     /// The month.
     pub month: LocalMonth,
@@ -119,7 +118,6 @@ pub struct Reconciliation {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum GridSource {
     /// The main meters, read at both ends of the month.
     MainMeter,
@@ -132,7 +130,6 @@ pub enum GridSource {
 /// A month's energy.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct EnergyBalance {
     /// The source of `imported`; null if that is unknown.
     pub source: Option<GridSource>,
@@ -158,7 +155,6 @@ pub struct EnergyBalance {
 /// The landlord's result for a month.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MoneyBalance {
     /// All bills as they were issued, including the landlord's own.
     pub bills: Money,
@@ -196,7 +192,6 @@ impl MoneyBalance {
 /// The price of grid energy for the park and for its tenants, per kWh.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ResalePrices {
     /// The utility's charges before its payment for exports, divided by its imports.
     pub utility: Option<Price>,
@@ -214,7 +209,6 @@ pub struct ResalePrices {
 /// One account between two closes. Debts are positive.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Receivable {
     /// The account holder.
     pub participant: ParticipantId,
@@ -235,7 +229,6 @@ pub struct Receivable {
 /// Money that the office recorded as paid to a participant. Only the bank can confirm it.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Payout {
     /// The payee.
     pub participant: ParticipantId,
@@ -250,7 +243,6 @@ pub struct Payout {
 /// The restated totals of a closed month. Amounts include VAT.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MonthTotals {
     /// The month.
     pub month: LocalMonth,

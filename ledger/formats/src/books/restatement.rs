@@ -14,7 +14,6 @@ use wattle_market::view::Withheld;
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Cause {
     /// A true-up on a later bill.
     TrueUp,
@@ -25,7 +24,6 @@ pub enum Cause {
 /// A change in a participant's energy and its cost, within one closed month.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Restatement {
     /// The participant ID.
     pub participant: ParticipantId,

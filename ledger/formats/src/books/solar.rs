@@ -14,7 +14,6 @@ use wattle_market::units::{Money, Price, WattHours};
 /// Where some solar energy went. The last three figures add up to the first.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SolarFlows {
     /// The generation.
     pub generated: Observed<WattHours>,
@@ -29,7 +28,6 @@ pub struct SolarFlows {
 /// One plant's month.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PlantAccount {
     /// Its point.
     pub point: PointId,
@@ -58,7 +56,6 @@ pub struct PlantAccount {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum ImpossibleOutput {
     /// It was measured outside daylight. The check's value is that energy in Wh.
     Darkness,
@@ -71,7 +68,6 @@ pub enum ImpossibleOutput {
 /// The solar energy of one month's bills, restated.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SolarAccount {
     /// All plants together.
     pub total: SolarFlows,
@@ -100,7 +96,6 @@ pub struct SolarAccount {
 /// The location-based emissions of a month's import.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Emissions {
     /// The factor. If it changed during the month, it has the mean value and the last source.
     pub factor: CarbonFactor,

@@ -19,7 +19,6 @@ pub struct IdentifierHistory {
 
 /// A past period for which the registrar replaced or removed an identifier.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize)]
-#[non_exhaustive]
 pub struct Retraction {
     /// The entry of the registrar's event.
     pub entry: u64,

@@ -123,7 +123,6 @@ pub enum PolicyError {
 
 /// The rules that a line of a policy can break.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum PolicyRule {
     /// A control character, often a carriage return that an editor added.
     #[error("unexpected control character {0:?}; save the file with Unix (LF) line endings")]

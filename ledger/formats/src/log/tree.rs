@@ -130,7 +130,6 @@ impl<'de, Context> BorrowDecode<'de, Context> for Tree {
 
 /// A leaf with its [`leaf_hash`], for callers that add the same leaf to two trees.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct HashedLeaf {
     bytes: Vec<u8>,
     hash: Hash,

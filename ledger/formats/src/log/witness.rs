@@ -95,7 +95,6 @@ pub enum RequestError {
 
 /// Why a witness refuses to cosign, in the order of the checks.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum Refusal {
     /// The note is not signed as the log's policy asks.
     #[error(

@@ -20,7 +20,6 @@ const ENTRIES_PER_RECORD: usize = 1_000;
 /// A change to a meter's data that followed from other inputs, and so corrects no mistake.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct DerivedEntry {
     /// The meter.
     pub meter: MeterId,
@@ -58,7 +57,6 @@ impl DerivedEntry {
 
 /// The office's reason for backdating a lease. Only its tenant sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub struct LeaseReason {
     /// The metering point.
     pub point: PointId,

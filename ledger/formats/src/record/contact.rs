@@ -8,7 +8,6 @@ use bincode::{Decode, Encode};
 
 /// The part of a [`Party`] that cannot redirect a payout.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub struct Contact {
     /// The registered company name.
     pub legal_name: String,

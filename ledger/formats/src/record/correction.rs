@@ -25,7 +25,6 @@ struct CorrectionPart {
 /// A correction that no note of its last month cites. Later corrections still build on it.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UncitedCorrection {
     /// The hash of its inputs.
     pub evidence: Hash,

@@ -9,7 +9,6 @@ use crate::registration::ParticipantId;
 
 /// Readers accept it only from the treasurer's full key.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub struct Dismissal {
     /// The month.
     pub month: LocalMonth,

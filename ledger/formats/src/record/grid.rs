@@ -14,7 +14,6 @@ const WINDOWS_MAX: usize = 256;
 /// What the utility's bill says about the park's load curve.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct DemandLine {
     /// The month.
     pub month: LocalMonth,

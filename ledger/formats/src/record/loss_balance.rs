@@ -15,7 +15,6 @@ const TAG: [u8; 4] = *b"loss";
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum LossBasis {
     /// All meters were read in one round.
     Measured,
@@ -28,7 +27,6 @@ pub enum LossBasis {
 /// One month of the account between the park's losses and the tenants' shares of them.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LossBalance {
     /// The month.
     pub month: LocalMonth,

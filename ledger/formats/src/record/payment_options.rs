@@ -10,7 +10,6 @@ use crate::registration::Role;
 /// How a tenant can pay and ask, besides a bank transfer. An empty text is not shown.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PaymentOptions {
     /// The text of the landlord's merchant QR code.
     pub code: String,

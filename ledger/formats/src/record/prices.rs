@@ -18,7 +18,6 @@ use wattle_market::units::{Money, Price, WattHours};
 /// The hours of each time-of-use band in one price table.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BandNames {
     /// The tariff.
     pub tariff: TariffId,
@@ -58,7 +57,6 @@ impl BandNames {
 /// The formula of a uniform tariff that follows the utility's average price.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct AveragePrice {
     /// The tariff.
     pub tariff: TariffId,
@@ -73,7 +71,6 @@ pub struct AveragePrice {
 /// The figures of a utility bill from which an average price was calculated.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct AverageInputs {
     /// The month.
     pub month: LocalMonth,

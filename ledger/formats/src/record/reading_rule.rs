@@ -15,7 +15,6 @@ const MID_MONTH: u8 = 15;
 /// The reading day and the pool's treatment of hand-read points, from one month on.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ReadingRule {
     /// The first interval of its first month.
     pub from: DeliveryInterval,
@@ -29,7 +28,6 @@ pub struct ReadingRule {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum HandReadPool {
     /// They stay out unless they enroll themselves, and bear no valley deduction.
     Excluded,

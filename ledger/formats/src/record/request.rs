@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 /// A filled-in form. It holds no actions, because the signer's own program plans them.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Request {
     /// The form's name, such as `payout`.
     pub form: String,
@@ -18,7 +17,6 @@ pub struct Request {
 
 /// The outcome of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub struct Decision {
     /// The entry of the request's event.
     pub request: u64,

@@ -14,7 +14,6 @@ use wattle_market::units::WattHours;
 /// What the tenants share from a month on.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SharingRule {
     /// The first month.
     pub from: LocalMonth,
@@ -27,7 +26,6 @@ pub struct SharingRule {
 /// One month's calculation. Its rate is that month's loss uplift.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SharedEnergy {
     /// The month.
     pub month: LocalMonth,

@@ -11,7 +11,6 @@ use wattle_market::units::Price;
 
 /// A plant's rating, in place of the one that its point was registered with.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub struct PlantRating {
     /// The plant's point.
     pub point: PointId,
@@ -39,7 +38,6 @@ impl PlantRating {
 
 /// A plant's own feed-in price. The ledger applies it from edition 10 on.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub struct FeedInPrice {
     /// The plant's point.
     pub point: PointId,
@@ -78,7 +76,6 @@ impl FeedInPrice {
 
 /// The emission factor with which the park's reports restate a whole year.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize)]
-#[non_exhaustive]
 pub struct RestatedFactor {
     /// The year of the park's energy. The factor has its own data year.
     pub year: u16,

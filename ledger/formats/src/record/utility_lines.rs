@@ -23,7 +23,6 @@ const EXPLAINED_PERCENT: i128 = 1;
 /// What a month's utility bill prints besides its totals, and how the office bills by it.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UtilityLines {
     /// The month.
     pub month: LocalMonth,
@@ -53,7 +52,6 @@ pub struct UtilityLines {
 /// The fixed part of a two-part tariff.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BasicCharge {
     /// Whether it is for the transformers' capacity, and not for the maximum demand.
     pub is_capacity: bool,

@@ -20,7 +20,6 @@ pub(super) const RULE_AHEAD_MAX: u64 = 62 * DAY;
 
 /// The intervals of a hand-read meter that one month's bills cover.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub struct MeterPeriod {
     /// The first interval.
     pub first: DeliveryInterval,
@@ -32,7 +31,6 @@ pub struct MeterPeriod {
 
 /// What ends a hand-read meter's period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub enum PeriodEnd {
     /// The month's end, for lack of a closing reading.
     Month,

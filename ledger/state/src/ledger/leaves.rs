@@ -11,7 +11,6 @@ use wattle_ordered::Map;
 
 /// Why replaying a batch does not reproduce its leaves.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum LeavesError {
     /// A leaf or the header in the first one does not decode.
     #[error("cannot decode entry {index}: {source}")]

@@ -21,7 +21,6 @@ pub struct OwnHead(Checkpoint);
 
 /// Why a node's own log cannot be replayed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum OwnError<E> {
     /// The head is not signed by this key.
     #[error("the checkpoint does not belong to this node")]

@@ -14,7 +14,6 @@ use wattle_market::units::Money;
 /// The inputs of one settlement, as the ledger used them. A reader may change the prices and the
 /// points, and settle again under the same rules.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SettlementRun {
     /// The delivery interval.
     pub interval: DeliveryInterval,

@@ -11,7 +11,6 @@ use wattle_formats::limits::{DECODE_BYTES_MAX, SNAPSHOT_BYTES_MAX};
 
 /// Why a snapshot cannot be restored.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum SnapshotError {
     /// The magic prefix is wrong.
     #[error("unrecognized snapshot format")]

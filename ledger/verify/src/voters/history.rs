@@ -9,7 +9,6 @@ use wattle_state::ledger::Ledger;
 
 /// The voters from one entry on.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct VoterSet {
     /// The entry that established them.
     pub entry: u64,

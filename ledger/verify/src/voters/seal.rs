@@ -8,7 +8,6 @@ use crate::claim::{Claim, Findings};
 
 /// Why the signatures on a checkpoint neither prove it nor show a forgery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum SealDoubt {
     /// Other nodes of the park have signed than the policy names.
     OtherVoters,

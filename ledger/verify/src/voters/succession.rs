@@ -17,7 +17,6 @@ use crate::recovery::Recovered;
 
 /// The offer to trust a ledger's last voters.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Succession {
     /// The changes of voters that the policy does not cover yet.
     pub changes: Vec<VoterSet>,
@@ -32,7 +31,6 @@ pub struct Succession {
 
 /// Whether a history contains a policy's pin.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum PinnedEntries {
     /// The policy has no pin.
     Unknown,
@@ -44,7 +42,6 @@ pub enum PinnedEntries {
 
 /// Why trust cannot move to a ledger's last voters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Obstacle {
     /// A check other than those of the policy's signatures did not pass.
     Unverified,

@@ -38,7 +38,6 @@ struct Entry {
 
 /// One province's published figures.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Province {
     /// Its name on the command line, such as `shandong`.
     pub name: String,

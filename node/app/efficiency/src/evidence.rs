@@ -13,7 +13,6 @@ use crate::switch_off::{SwitchOffTest, TestResult, TestStatus};
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Evidence {
     /// Null without stated opening hours, a break of four days, or a clear gap.
     pub holiday_gap: Option<HolidayGap>,
@@ -24,7 +23,6 @@ pub struct Evidence {
 /// Findings, alerts, tests and verified savings. Amounts are estimates in kWh and CNY.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SiteReport {
     /// Its verified savings include those that tests have proven.
     #[serde(flatten)]

@@ -21,7 +21,6 @@ const SHARE_MIN: f64 = 0.01;
 /// How far the night load fell during the site's longest break.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct HolidayGap {
     /// The first day of the break.
     pub from: Date,

@@ -29,7 +29,6 @@ pub struct OpeningHours(Option<Week>);
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", schemars(rename = "EfficiencySchedule"))]
-#[non_exhaustive]
 pub struct Schedule {
     /// Where the hours come from.
     pub source: HoursSource,
@@ -43,7 +42,6 @@ pub struct Schedule {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum HoursSource {
     /// The tenant stated them.
     Stated,

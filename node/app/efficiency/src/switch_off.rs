@@ -30,7 +30,6 @@ const CLOSED_HOURS_MIN: usize = 3;
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct TestRequest {
     /// What is switched off. A measure of this name makes the change permanent.
     pub equipment: String,
@@ -41,7 +40,6 @@ pub struct TestRequest {
 /// Two consecutive nights, each named by the date of its evening.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct NightPair {
     /// The equipment stays off from 22:00 to 06:00.
     pub off: Date,
@@ -52,7 +50,6 @@ pub struct NightPair {
 /// A test with its drawn nights.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SwitchOffTest {
     /// What is switched off.
     pub equipment: String,
@@ -66,7 +63,6 @@ pub struct SwitchOffTest {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum TestStatus {
     /// The readings do not reach its last day yet. Looking earlier would favor chance results.
     Pending,
@@ -81,7 +77,6 @@ pub enum TestStatus {
 /// The load that was missing on the drawn nights, if it runs in all closed hours of a year.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TestEstimate {
     /// The pairs of nights that were compared.
     pub pairs: usize,
@@ -100,7 +95,6 @@ pub struct TestEstimate {
 /// A test and its outcome.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TestResult {
     /// The test.
     #[serde(flatten)]

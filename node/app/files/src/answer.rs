@@ -9,7 +9,6 @@ use crate::options::Unit;
 
 /// One way to resolve a question. It is displayed as the flag that gives it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Answer {
     /// Times mark the start of each interval.
     Start,

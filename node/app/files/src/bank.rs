@@ -24,7 +24,6 @@ use merchant::Merchant;
 
 /// The transactions of a statement, in the order of the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct BankStatement {
     /// Incoming and outgoing transactions.
     pub transactions: Vec<Transaction>,
@@ -34,7 +33,6 @@ pub struct BankStatement {
 
 /// One row of a statement. Texts that the bank does not provide are empty.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Transaction {
     /// The line of the file.
     pub line: u64,

@@ -22,7 +22,6 @@ const NOT_CONSUMPTION: &str =
 
 /// One column, reduced to a value per local date.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub struct DailyColumn {
     /// Its header.
     pub header: String,
@@ -32,7 +31,6 @@ pub struct DailyColumn {
 
 /// The recognized columns of a table, each kind from left to right.
 #[derive(Debug, Clone, Default, PartialEq)]
-#[non_exhaustive]
 pub struct DailyTable {
     /// Mean temperatures in °C. Days with less than half of the usual rows are left out.
     pub temperature: Vec<DailyColumn>,

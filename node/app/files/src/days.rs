@@ -12,7 +12,6 @@ use crate::MeterFile;
 /// The days of a file, on its own clock. A last day with readings in less than half of its
 /// intervals is left out, because many feeds end with the first reading of the next day.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FileDays {
     bounds: Vec<DeliveryInterval>,
 }
@@ -20,7 +19,6 @@ pub struct FileDays {
 /// A file covers more days than its reader accepts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 #[error("{}", tr!("the readings cover {0} days, but at most {1} can be simulated; split the file by date", days, days_max))]
-#[non_exhaustive]
 pub struct TooManyDays {
     /// The days from its first reading to its last.
     pub days: usize,

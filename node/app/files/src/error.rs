@@ -14,7 +14,6 @@ use crate::limits::{
 
 /// Why a file cannot be read. Its text names the place, the value and what to do.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FileError {
     /// The location, if the error has a single one.
     pub place: Option<FileLocation>,
@@ -87,7 +86,6 @@ impl fmt::Display for FileLocation {
 
 /// What is wrong with a file.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[non_exhaustive]
 pub enum Reason {
     /// It is too large.
     #[error("{}", tr!(

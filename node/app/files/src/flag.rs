@@ -9,7 +9,6 @@ use crate::answer::Answer;
 
 /// A repair, an ambiguity or an implausible value. There is one flag per kind and meter.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Flag {
     /// What it is about.
     pub kind: FlagKind,
@@ -61,7 +60,6 @@ impl Flag {
 
 /// Kinds of flags, the more important first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum FlagKind {
     /// Intervals without a reading.
     Gap,

@@ -17,7 +17,6 @@ const COLUMNS_MAX: usize = 64;
 
 /// The columns of a table as its author sees them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Grid {
     /// The columns, without those that are times of day.
     pub columns: Vec<GridColumn>,
@@ -25,7 +24,6 @@ pub struct Grid {
 
 /// One column of a [`Grid`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct GridColumn {
     /// What selects it in the option `column:NAME=ROLE`.
     pub name: String,

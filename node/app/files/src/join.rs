@@ -17,7 +17,6 @@ const ROUNDING_WH: u64 = 1;
 
 /// How the values of two series compare where both have one.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Overlap {
     /// The number of values that are equal, other than zeros.
     pub equal: usize,

@@ -108,7 +108,6 @@ pub fn set_translator(translator: impl tr::Translator + 'static) {
 
 /// What was read from a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct MeterFile {
     /// The meters by participant, building, name and kind.
     pub series: Vec<Series>,

@@ -8,7 +8,6 @@ use crate::table::{Table, UNCALCULATED};
 
 /// A row that is not empty.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ListRow {
     /// Its line in the text or its row on the sheet, counted from 1.
     pub line: u64,

@@ -26,7 +26,6 @@ use crate::{multiplier, stamp, words};
 /// # Ok::<(), wattle_files::UnknownWord>(())
 /// ```
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ReadOptions {
     /// The time zone of timestamps without an offset.
     pub zone: Option<Zone>,
@@ -140,7 +139,6 @@ pub struct ReadOptions {
 
 /// Where a meter is in a park.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Placement {
     /// At the grid connection, upstream of all others.
     Main,
@@ -309,7 +307,6 @@ fn is_digit(byte: u8) -> bool {
 
 /// Why an option is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[non_exhaustive]
 pub enum UnknownWord {
     /// The option is unknown.
     #[error("{}", tr!(

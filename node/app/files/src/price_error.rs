@@ -6,7 +6,6 @@ use tr::tr;
 
 /// Why a table of prices cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[non_exhaustive]
 pub enum PriceError {
     /// The file cannot be read as a table.
     #[error(transparent)]

@@ -27,7 +27,6 @@ pub struct PriceOptions<'a> {
 
 /// Prices by quarters of an hour, and how they were read.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PriceTable {
     /// In the order of time.
     pub prices: BTreeMap<DeliveryInterval, Price>,

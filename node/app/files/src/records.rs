@@ -36,7 +36,6 @@ pub struct Field {
 
 /// The data rows of a table.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Records {
     /// Rows with one cell for each field, in the order of the fields.
     pub rows: Vec<ListRow>,

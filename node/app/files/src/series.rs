@@ -15,7 +15,6 @@ use crate::multiplier;
 
 /// One meter of a file. What the file does not say is `None`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Series {
     /// Whose meter it is.
     pub participant: Option<String>,
@@ -52,7 +51,6 @@ pub struct Series {
 
 /// A meter's energy by day or by month.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Totals {
     /// The listed periods, in order. They do not overlap.
     pub periods: Vec<Total>,
@@ -62,7 +60,6 @@ pub struct Totals {
 
 /// The energy of one day or month.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Total {
     /// Its first interval.
     pub first: DeliveryInterval,
@@ -88,7 +85,6 @@ impl Total {
 
 /// One row of a reading sheet. All values are as the meter displays them, before the multiplier.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BillingRead {
     /// The interval at whose end the meter was read.
     pub interval: DeliveryInterval,

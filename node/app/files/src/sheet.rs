@@ -35,7 +35,6 @@ const COLUMNS_MAX: usize = 128;
 
 /// The cells of a billing sheet, and what they are taken for.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BillingSheet {
     /// The line of its headings.
     pub header_line: u64,
@@ -64,7 +63,6 @@ pub struct BillingSheet {
 
 /// One column of a billing sheet.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SheetColumn {
     /// Its heading, from all rows of the header.
     pub header: String,
@@ -84,7 +82,6 @@ pub struct SheetColumn {
 
 /// One meter's row.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SheetRow {
     /// Its line in the text, or its row on the sheet.
     pub line: u64,

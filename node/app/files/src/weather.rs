@@ -32,7 +32,6 @@ const OFFSET: &str = "utc offset seconds";
 
 /// Why a weather forecast cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[non_exhaustive]
 pub enum WeatherError {
     /// The file cannot be read as a table.
     #[error(transparent)]
@@ -111,7 +110,6 @@ pub fn weather(
 
 /// An irradiance forecast.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub struct WeatherTable {
     /// The irradiance by interval.
     pub values: BTreeMap<DeliveryInterval, f64>,

@@ -34,7 +34,6 @@ use values::RowValues;
 
 /// What a sheet means for a park.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Conversion<'a> {
     /// Its rows, in their order.
     pub rows: Vec<ConvertedRow<'a>>,
@@ -51,7 +50,6 @@ pub struct Conversion<'a> {
 
 /// What one row stands for.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct ConvertedRow<'a> {
     /// Its cells.
     pub source: &'a SheetRow,
@@ -89,7 +87,6 @@ pub struct ConvertedRow<'a> {
 
 /// How a row relates to the registry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum RowStatus {
     /// Its meter is registered for its tenant.
     Known,
@@ -107,7 +104,6 @@ pub enum RowStatus {
 
 /// One answer about a row.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct RowChoice {
     /// The import option that gives it. It is empty for what holds without an answer.
     pub option: String,

@@ -15,7 +15,6 @@ use crate::price_basis::is_placeholder;
 
 /// The state of each step that comes before the first readings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FirstDay {
     /// Whether the bills have their supplier's legal name and bank account.
     pub has_payee: bool,

@@ -30,7 +30,6 @@ const PER_FILE: [&str; 17] = [
 
 /// The result of reading a file with some options.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Attempt<T> {
     /// How each sheet and column was used.
     pub how: Vec<String>,

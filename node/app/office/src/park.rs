@@ -113,7 +113,6 @@ impl<'a> Park<'a> {
 
 /// A current or former key of a meter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct MeterKey {
     /// The meter.
     pub meter: MeterId,

@@ -53,7 +53,6 @@ use wattle_words::language::translated;
 
 /// What a request would do.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Plan {
     /// The request as it was understood and its consequence, as labeled values.
     pub preview: Vec<(String, String)>,
@@ -82,7 +81,6 @@ pub struct Plan {
 
 /// A possible mistake. It is a question on a terminal or a page.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Doubt {
     /// Its stable name.
     pub code: DoubtCode,
@@ -101,7 +99,6 @@ pub struct Doubt {
 )]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
-#[non_exhaustive]
 pub enum DoubtCode {
     /// Daily use is several times that of the previous period.
     UseJump,
@@ -257,7 +254,6 @@ impl Doubt {
 
 /// Why a request cannot be carried out.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Refusal {
     /// What is wrong.
     pub what: String,

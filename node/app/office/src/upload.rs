@@ -58,7 +58,6 @@ pub struct Parsed {
 
 /// A parsed file, with its cells as its author sees them.
 #[derive(Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Upload {
     /// Its content, or why it has none yet.
     pub file: Parsed,

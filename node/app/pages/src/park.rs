@@ -111,7 +111,6 @@ pub struct Park {
 
 /// The park as one reader may see it.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Overview<'a> {
     /// What everyone may see.
     pub park: &'a Park,

@@ -79,7 +79,6 @@ pub type FormReview = fn(&Account, &Fields, &PoolHistory) -> Result<Content, Str
 
 /// What the page shows of the park's market.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Market {
     /// The prices of the next day.
     pub ahead: NextDayPrices,

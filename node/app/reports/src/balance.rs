@@ -14,7 +14,6 @@ const YUAN: i128 = 1_000_000_000;
 
 /// One account after all usage so far. Amounts are nano-yuan in whole fen.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct AccountSummary {
     /// Whether the tenant pays in advance.
     pub is_prepaid: bool,
@@ -240,7 +239,6 @@ impl AccountSummary {
 
 /// A request to pay.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PaymentRequest {
     /// Whether the account is in arrears.
     pub is_late: bool,

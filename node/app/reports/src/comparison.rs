@@ -26,7 +26,6 @@ pub fn is_beyond_tolerance(stated: i128, calculated: i128, least: i128) -> bool 
 
 /// One tenant's figures for a month, in nano-yuan and watt-hours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ComparedFigures {
     /// The bill's total, including VAT.
     pub amount: Option<i128>,
@@ -111,7 +110,6 @@ pub struct Comparison {
 
 /// The offer to bill some of the spreadsheet's columns as each tenant's fee.
 #[derive(Debug, Serialize)]
-#[non_exhaustive]
 pub struct FeeOffer {
     /// Which columns they are, and who could read the fees.
     pub text: String,

@@ -11,7 +11,6 @@ use crate::usage::Totals;
 
 /// The green energy and the emissions of a period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Footprint {
     /// The consumption that certificates match in the same interval. `None` if it is not measured,
     /// or if notes have made it unknown.

@@ -23,7 +23,6 @@ const COMPARABLE_DAYS_MIN: usize = 3;
 
 /// Energy that is offered below what a point pays without an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Offer {
     /// The point that could buy it.
     pub point: PointId,
@@ -43,7 +42,6 @@ pub struct Offer {
 
 /// A point that looks for offers.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Buyer<'a> {
     point: &'a RegisteredPoint,
     orders: &'a [OpenOrder],

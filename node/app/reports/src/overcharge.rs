@@ -28,7 +28,6 @@ pub type Names<'a> = &'a dyn Fn(ParticipantId) -> String;
 
 /// The sum of some months. No tenant and no month offsets another.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct PeriodExcess {
     /// The first month.
     pub first: LocalMonth,
@@ -71,7 +70,6 @@ pub struct PeriodExcess {
 
 /// One tenant's months with an excess. Amounts are nano-yuan.
 #[derive(Debug, Clone, Default, Serialize)]
-#[non_exhaustive]
 pub struct OverchargedTenant {
     /// The tenant.
     pub participant: ParticipantId,

@@ -7,7 +7,6 @@ use wattle_market::interval::LocalMonth;
 /// Who stated the prices that apply in a month, from the best case to the worst.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(tag = "basis", rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum PriceBasis {
     /// They are this month's, or fixed.
     #[default]

@@ -19,7 +19,6 @@ pub trait Operation {
 
 /// The savings of one battery strategy against another. Negative values are losses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Saving {
     /// The money saved, including degradation cost and the value of the remaining charge.
     pub money: Money,

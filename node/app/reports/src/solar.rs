@@ -19,7 +19,6 @@ use crate::overcharge::{Names, months_text};
 
 /// The green share and the CO₂ of some months, with what casts doubt on them.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct PeriodGreen {
     /// The first month.
     pub first: LocalMonth,

@@ -16,7 +16,6 @@ use crate::usage::{Charge, Period, Span, Totals};
 /// The sums of the lines of a bill, of a draft or of a part of either, in Wh. Every screen takes
 /// its trading figures from here.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct TradedEnergy {
     /// Bought from neighbors, without what was ordered and not used.
     pub bought: i128,

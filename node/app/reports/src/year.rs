@@ -18,7 +18,6 @@ pub use crate::zero_carbon::ZeroCarbonGap;
 
 /// The months of one calendar year that have begun.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Year {
     /// The year.
     pub year: u32,
@@ -30,7 +29,6 @@ pub struct Year {
 
 /// One month. Energy is in Wh, and money is in nano-yuan and includes VAT.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct YearMonth {
     /// The month.
     pub month: LocalMonth,

@@ -17,7 +17,6 @@ pub const FOSSIL_FACTOR: i128 = 832_500;
 
 /// How far a year's electricity is from the indicators of a zero-carbon park. Energy is in Wh.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct ZeroCarbonGap {
     /// The consumption, which is the sum of the next three.
     pub used_wh: i128,
@@ -91,7 +90,6 @@ impl ZeroCarbonGap {
 
 /// The numerators and the denominator, in grams of CO2 and of coal equivalent.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Terms {
     /// The emissions.
     pub co2_g: i128,

@@ -6,7 +6,6 @@ use wattle_formats::registration::NodeId;
 /// `GET /v1/addresses`. An address is only a hint: keys and certificates identify the nodes.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Addresses {
     /// Every node that has not been removed.
     pub nodes: Vec<NodeAddress>,
@@ -18,7 +17,6 @@ pub struct Addresses {
 /// The hosts and ports of one node.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct NodeAddress {
     /// The node ID.
     pub node: NodeId,

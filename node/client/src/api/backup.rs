@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 /// `GET /v1/backup`.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BackupStatus {
     /// Real seconds since a complete backup last reported to this node. Null if none has.
     pub age_s: Option<u64>,
@@ -16,7 +15,6 @@ pub struct BackupStatus {
 /// The body of `POST /v1/backup/report`: the result of one round.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BackupReport {
     /// The backup's directory.
     pub destination: String,

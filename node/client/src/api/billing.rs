@@ -110,7 +110,6 @@ pub struct Corrections {
 /// `GET /v1/requests`: private.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Requests {
     /// The forms that wait for a signature, oldest first.
     pub requests: Vec<WaitingRequest>,
@@ -121,7 +120,6 @@ pub struct Requests {
 /// A form that waits for a signature.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct WaitingRequest {
     /// The entry of its event.
     pub entry: u64,
@@ -145,7 +143,6 @@ impl WaitingRequest {
 /// `GET /v1/disputes`: private.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Disputes {
     /// The disputes, oldest first.
     pub disputes: Vec<DisputeThread>,
@@ -156,7 +153,6 @@ pub struct Disputes {
 /// A dispute with the office's answers.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct DisputeThread {
     /// What the tenant has filed.
     pub dispute: Dispute,

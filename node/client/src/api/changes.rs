@@ -10,7 +10,6 @@ use wattle_market::units::Money;
 /// `GET /v1/changes`: the months that the treasurer should see, or one payee's statement.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ChangeReport {
     /// Whether a draft is still being calculated. Repeat the request to get the result.
     pub pending: bool,
@@ -27,7 +26,6 @@ pub struct ChangeReport {
 /// Some bills of one month.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ComparedMonth {
     /// The month.
     pub month: LocalMonth,
@@ -46,7 +44,6 @@ pub struct ComparedMonth {
 /// A bill beside its usual amount.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ComparedBill {
     /// Whose bill it is.
     pub participant: ParticipantId,
@@ -67,7 +64,6 @@ pub struct ComparedBill {
 /// One value that a browser signed.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BrowserChange {
     /// The entry of the event.
     pub entry: u64,
@@ -91,7 +87,6 @@ pub struct BrowserChange {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum ChangedField {
     /// A register, in kWh.
     Reading,

@@ -10,7 +10,6 @@ use wattle_market::units::{Money, Price, WattHours};
 /// `GET /v1/days?participant=N&from=N&to=N`: private.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Days {
     /// The participant ID.
     pub participant: ParticipantId,
@@ -33,7 +32,6 @@ pub struct Days {
 /// Totals for one local day across the participant's points, from the latest settlements.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Day {
     /// The first interval of the day.
     pub first: DeliveryInterval,
@@ -100,7 +98,6 @@ pub struct Day {
 /// would be higher by `credit` − `grid_alone` + `avoided_uplift` + `valley_deduction`.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TradingEffects {
     /// The loss uplift that purchases within the park avoided.
     pub avoided_uplift: Money,
@@ -138,7 +135,6 @@ impl TradingEffects {
 /// Excludes degradation cost.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct StorageGain {
     /// Money saved; negative for a loss.
     pub money: Money,

@@ -6,7 +6,6 @@ use wattle_formats::yearly::YearlyInput;
 /// One party's declarations for a year.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Declarations {
     /// Oldest first. Each one replaces the earlier ones of its kind.
     pub declarations: Vec<Declaration>,
@@ -15,7 +14,6 @@ pub struct Declarations {
 /// A declared total.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Declaration {
     /// The kind of figure.
     pub input: YearlyInput,

@@ -6,7 +6,6 @@ use wattle_formats::registration::{NodeId, ParticipantId};
 /// `GET /v1/faults`, and `GET /v1/faults/details` for the office.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Faults {
     /// The faults of this node, of the nodes that it reaches, and of the park.
     pub faults: Vec<Fault>,
@@ -18,7 +17,6 @@ pub struct Faults {
 /// A condition that needs the operator.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Fault {
     /// What is wrong.
     pub code: FaultCode,
@@ -40,7 +38,6 @@ pub struct Fault {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum FaultCode {
     /// A member does not answer.
     NodeUnreachable,

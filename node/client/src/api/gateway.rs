@@ -13,7 +13,6 @@ pub const GATEWAY_OFFER: &str = "/var/lib/wattle-meters/adopt.json";
 
 /// A meter that a gateway reads. The file is a JSON array of these, and holds no secret.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct GatewayMeter {
     /// The ID under which the gateway reports it.
     pub meter: MeterId,

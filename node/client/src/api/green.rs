@@ -13,7 +13,6 @@ use wattle_market::units::WattHours;
 /// `GET /v1/green?participant=N&interval=N`: private, except for the park totals.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct GreenMonth {
     /// The participant ID.
     pub participant: ParticipantId,
@@ -55,7 +54,6 @@ pub struct GreenMonth {
 /// Green energy totals for the park.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct GreenPark {
     /// Total generation.
     pub generated: WattHours,

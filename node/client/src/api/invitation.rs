@@ -37,7 +37,6 @@ pub struct JoinRequest {
 
 /// The node's answer to a [`JoinRequest`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct JoinProgress {
     /// The digits that the office must be told.
     pub code: Option<String>,

@@ -22,7 +22,6 @@ use super::Registry;
 /// The leases of a park that has activated their rules.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RegisteredLeases {
     /// The first interval under the lease rules.
     pub from: DeliveryInterval,

@@ -10,7 +10,6 @@ use super::Extent;
 /// `GET /v1/log`: consecutive entries.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LogPage {
     /// One line for each entry, or for each in the participant's view, oldest first.
     pub lines: Vec<LogLine>,
@@ -25,7 +24,6 @@ pub struct LogPage {
 /// One entry.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LogLine {
     /// Its number.
     pub entry: u64,

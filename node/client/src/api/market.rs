@@ -35,7 +35,6 @@ pub struct Book {
 /// `GET /v1/order-books?from=N&to=N`: the public order books of the intervals that have orders.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OrderBooks {
     /// The periods with open orders, in order of time.
     pub periods: Vec<BookPeriod>,
@@ -46,7 +45,6 @@ pub struct OrderBooks {
 /// Consecutive intervals of one local day that have the same orders.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BookPeriod {
     /// The first interval.
     pub first: DeliveryInterval,

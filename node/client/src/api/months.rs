@@ -103,7 +103,6 @@ pub struct PointCharge {
 /// A point's monthly grid surcharges, in addition to energy and demand charges.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct GridCharge {
     /// The ledger entry index.
     pub leaf: u64,
@@ -287,7 +286,6 @@ pub struct Months {
 /// `GET /v1/months`, with the totals that only administrative roles see.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MonthsReport {
     /// The months as billed.
     #[serde(flatten)]
@@ -306,7 +304,6 @@ impl MonthsReport {
 /// `GET /v1/reconciliation`: for administrative roles.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ReconciliationResponse {
     /// Whether the month's draft is still being calculated. Repeat the request to get the result.
     pub pending: bool,
@@ -373,7 +370,6 @@ pub struct ClosedMonth {
 /// Tenant payments for resold grid electricity, compared with the cap.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Resale {
     /// Energy resold.
     pub sold: WattHours,

@@ -15,7 +15,6 @@ pub const OFF_GRID_NOTICE: &str = "the site is off the grid";
 /// A meter fault reported by a gateway.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MeterNotice {
     /// The meter.
     pub meter: MeterId,
@@ -58,7 +57,6 @@ impl MeterNotice {
 /// The notices of all meters.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MeterNotices {
     /// The total count.
     pub count: u64,

@@ -54,7 +54,6 @@ pub struct RestorePoint {
 /// `GET /v1/restores`.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SignedRestores {
     /// The responding node.
     pub node: NodeId,

@@ -156,7 +156,6 @@ impl RegisteredSpot {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[cfg_attr(feature = "schema", schemars(rename = "RegisteredCapacity"))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RegisteredSettings {
     /// Prices, by effective interval.
     pub prices: Vec<RegisteredCapacityPrices>,

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 /// `POST /v1/sessions`, signed.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SessionTicket {
     /// A single-use ticket, valid for one minute on the issuing node. Opening `/open?ticket=…`
     /// starts a one-hour, read-only session with the key's permissions.

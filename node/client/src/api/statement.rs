@@ -38,7 +38,6 @@ pub struct Statement {
 /// `GET /v1/closing-balance?participant=N&interval=N`: private.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ClosingBalance {
     /// The current balance, less everything on the statements of later intervals.
     pub balance: Money,

@@ -6,7 +6,6 @@ use wattle_market::units::WattHours;
 /// `GET /v1/surplus`: those of the last seven whole days that are of tomorrow's kind.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Surplus {
     /// How many of those days have a plant's interval readings.
     pub days: u32,

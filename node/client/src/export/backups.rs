@@ -16,7 +16,6 @@ pub const BACKUP_PREFIX: &str = "park-";
 
 /// A backup as its checkpoint and unsealed entries describe it, before any verification.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Backup {
     /// Where it is.
     pub directory: PathBuf,

@@ -19,7 +19,6 @@ use crate::durable;
 
 /// An event that the park acknowledged, but that its backup lacks.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Discarded {
     /// The event.
     pub event: SignedEvent,

@@ -13,7 +13,6 @@ use tr::tr;
 
 /// A battery's status, as reported by its device.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Battery {
     /// The state of charge, in percent.
     pub level: u8,

@@ -9,7 +9,6 @@ use crate::point::{Image, Point};
 /// What an inverter reports about the grid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum GridState {
     /// It is connected to a live grid.
     Connected,

@@ -5,7 +5,6 @@ use tr::tr;
 
 /// Why a device cannot be read. Its text says what to do next.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[non_exhaustive]
 pub enum DeviceError {
     /// The address is invalid.
     #[error("{}", tr!("invalid device address {at}: {reason}", at = format!("{at:?}"), reason))]

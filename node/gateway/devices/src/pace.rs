@@ -2,7 +2,6 @@
 
 /// How long an unresponsive device may occupy its bus. An explicit `timeout_ms` always applies.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Pace {
     /// The configured timeout and attempts.
     #[default]

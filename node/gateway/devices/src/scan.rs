@@ -49,7 +49,6 @@ enum TargetKind {
 
 /// A device that answered.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct DiscoveredDevice {
     /// Its address, which has no profile if the device could not be identified.
     pub address: DeviceAddress,

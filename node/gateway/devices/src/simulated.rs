@@ -46,7 +46,6 @@ pub(crate) type SnapshotSource = Arc<dyn Fn() -> Snapshot + Send + Sync>;
 
 /// Quirks of real devices, all off by default.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Quirks {
     /// The local port to listen on, or 0 for any free one.
     pub port: u16,

@@ -11,7 +11,6 @@ use crate::connection::GridState;
 
 /// A device's values at one time. Values that it does not report are absent.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Snapshot {
     /// The identity that the device reports.
     pub identity: Identity,
@@ -76,7 +75,6 @@ impl Snapshot {
 
 /// A device's identity. Fields that it does not report are empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Identity {
     /// The manufacturer's name.
     pub manufacturer: String,
@@ -113,7 +111,6 @@ impl Identity {
 
 /// A total that a device has counted since it was made or reset.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Register {
     /// What is counted.
     pub direction: Direction,
@@ -137,7 +134,6 @@ pub struct Register {
 /// Where a register measures. This matters for the generation of hybrid inverters.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Basis {
     /// At the device's AC terminals.
     #[default]
@@ -152,7 +148,6 @@ pub enum Basis {
 
 /// The MQTT message that carried a value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Arrival {
     /// When it was received.
     pub at: Instant,
@@ -166,7 +161,6 @@ pub struct Arrival {
 
 /// Time-of-use and demand registers at the start of a day, before the transformer ratio.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BillingRegisters {
     /// The device's local date, as `YYYY-MM-DD`.
     pub date: String,
@@ -197,7 +191,6 @@ impl Register {
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
 )]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Direction {
     /// Energy that came from the grid's side.
     Import,
@@ -229,7 +222,6 @@ impl FromStr for Direction {
 
 /// A total that a device stored at an hour or day boundary of its own clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Frozen {
     /// The boundary by the device's clock, in Unix seconds.
     pub at: i64,

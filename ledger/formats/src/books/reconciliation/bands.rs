@@ -6,7 +6,6 @@ use wattle_market::units::{Money, WattHours};
 /// One band, on the utility's bill and by the park's meters.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BandComparison {
     /// The band, from 0 (sharp peak) to 4 (deep valley).
     pub band: u8,
@@ -19,7 +18,6 @@ pub struct BandComparison {
 /// What the main meter's intervals put into other bands than the utility's bill does.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MisplacedEnergy {
     /// That energy. Intervals without a reading are assumed to fit the bill.
     pub energy: WattHours,

@@ -11,7 +11,6 @@ use wattle_market::units::{Money, WattHours};
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum BillException {
     /// A register or an average price is missing.
     MissingInput,
@@ -38,7 +37,6 @@ pub enum BillException {
 /// A register's advance that is billed in another band, because its own has no hours.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MovedBand {
     /// The register, from 0 (sharp peak) to 4 (deep valley).
     pub from: u8,
@@ -58,7 +56,6 @@ impl MovedBand {
 /// The check `lease.bill` of one participant.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BillCheck {
     /// The participant.
     pub participant: ParticipantId,

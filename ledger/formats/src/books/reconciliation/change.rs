@@ -38,7 +38,6 @@ pub enum ChangeKind {
 /// One accepted change.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Change {
     /// What was changed.
     pub kind: ChangeKind,

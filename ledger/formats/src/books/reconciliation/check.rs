@@ -138,7 +138,6 @@ pub enum MissingInput {
 /// One comparison of a value with its limits.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Check {
     /// What it asks.
     pub code: CheckCode,

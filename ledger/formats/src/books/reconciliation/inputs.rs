@@ -18,7 +18,6 @@ use wattle_market::units::{Money, Price, WattHours};
 
 /// The state after the last entry that the books have read. `State::observe` fills it.
 #[derive(Debug, Clone, Default, Encode, Decode)]
-#[non_exhaustive]
 pub struct ReconciliationInputs {
     /// The park's offset from UTC.
     pub utc_offset_minutes: i16,
@@ -93,7 +92,6 @@ bincode::impl_borrow_decode!(Restored);
 
 /// What the state holds about one month's solar energy.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct SolarInputs {
     /// Whether a main meter counts the park's export.
     pub has_export_meter: bool,
@@ -115,7 +113,6 @@ pub struct SolarInputs {
 
 /// One plant in one month.
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct PlantInputs {
     /// The rating that its point was registered with, in watts. Zero means none.
     pub rated_w: u32,
@@ -127,7 +124,6 @@ pub struct PlantInputs {
 
 /// What the state holds about one month.
 #[derive(Debug, Clone, Default, Encode, Decode)]
-#[non_exhaustive]
 pub struct MonthInputs {
     /// The main meters, for as long as the state keeps their readings.
     pub main_meter: Option<MainMeterTotals>,
@@ -143,7 +139,6 @@ pub struct MonthInputs {
 
 /// The points' net import in a month, and what it would cost under each of their leases.
 #[derive(Debug, Clone, Default, Encode, Decode)]
-#[non_exhaustive]
 pub struct PricedImport {
     /// The sum over the intervals in which the park imported, in Wh.
     pub energy: i128,
@@ -161,7 +156,6 @@ pub struct PricedImport {
 
 /// A lease applied to the whole park. Amounts are nano-yuan, and prices micro-yuan.
 #[derive(Debug, Clone, Copy, Default, Encode, Decode)]
-#[non_exhaustive]
 pub struct LeasePrices {
     /// The import at its tariff.
     pub energy_cost: i128,
@@ -175,7 +169,6 @@ pub struct LeasePrices {
 
 /// In which of the utility's bands each price of a month's leases applies.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct LeaseHours {
     /// The utility's hours.
     pub windows: Vec<BandWindow>,

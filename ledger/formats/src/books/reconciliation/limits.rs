@@ -32,7 +32,6 @@ pub const LIMITS: Limits = Limits {
 
 /// The limits of a reconciliation. Ranges include both ends.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Limits {
     /// The version that an approval records.
     pub version: u16,

@@ -13,7 +13,6 @@ use wattle_market::units::{Money, Price, WattHours};
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum ListedChange {
     /// A debit or credit note.
     Note {
@@ -86,7 +85,6 @@ pub enum ListedChange {
 /// Who signed a change.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ChangeSigner {
     /// The key.
     pub key: PublicKey,
@@ -96,7 +94,6 @@ pub struct ChangeSigner {
 
 /// Values that the office entered for a meter which also signs its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
-#[non_exhaustive]
 pub struct OfficeReadings {
     /// The meter.
     pub meter: MeterId,

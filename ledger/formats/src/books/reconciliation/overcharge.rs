@@ -14,7 +14,6 @@ const TOLERANCE_PERCENT: i128 = 1;
 /// The limit that the regulator sets.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ResaleLimit {
     /// The allowed markup on the utility's average price, in basis points.
     pub markup_bp: u32,
@@ -42,7 +41,6 @@ impl ResaleLimit {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum OverchargeAnswer {
     /// Nobody paid more than the limit allows.
     NoneFound,
@@ -56,7 +54,6 @@ pub enum OverchargeAnswer {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum OverchargeObstacle {
     /// No utility bill with imports is recorded.
     UtilityBill,
@@ -104,7 +101,6 @@ pub enum OverchargeObstacle {
 /// limit prices it like the import, although no utility supplied it.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SolarResale {
     /// That energy's share of all grid energy on the bills, in basis points.
     pub share_bp: u32,
@@ -117,7 +113,6 @@ pub struct SolarResale {
 /// The energy balance of a month, or of the months around it if that is more certain.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct EnergyComparison {
     /// The first month.
     pub first: LocalMonth,
@@ -135,7 +130,6 @@ pub struct EnergyComparison {
 /// What entered and left the park's lines on the days of a comparison.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ComparedFlows {
     /// The import, without added transformer losses.
     pub imported: WattHours,
@@ -163,7 +157,6 @@ pub(crate) struct WeightedEnergy {
 /// One tenant's month. Amounts include VAT.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TenantExcess {
     /// The tenant.
     pub participant: ParticipantId,
@@ -196,7 +189,6 @@ pub struct TenantExcess {
 /// Charges that the limit does not cover.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UncountedCharges {
     /// Purchases from other participants.
     pub trades: Money,
@@ -209,7 +201,6 @@ pub struct UncountedCharges {
 /// A month's bills against a limit. It is a calculation, and no legal finding.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Overcharge {
     /// The limit that was applied.
     pub limit: ResaleLimit,

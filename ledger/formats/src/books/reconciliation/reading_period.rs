@@ -10,7 +10,6 @@ use wattle_market::units::WattHours;
 /// What a month's hand readings cover, in a park with a reading rule.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ReadingPeriod {
     /// The month's reading day.
     pub day: u8,
@@ -53,7 +52,6 @@ impl ReadingPeriod {
 
 /// The meters that are read by hand in a month.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct HandReadMeters {
     /// When each of the tenants' meters was in use, as far as that limits the month's readings.
     pub in_use: BTreeMap<MeterId, (DeliveryInterval, DeliveryInterval)>,

@@ -11,7 +11,6 @@ const DAY: u64 = DeliveryInterval::PER_DAY;
 
 /// One month's measured output. It needs no rating, so that one can be corrected later.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
-#[non_exhaustive]
 pub struct MeasuredOutput {
     /// By point and quarter-hour of the UTC day.
     quarters: BTreeMap<(PointId, u8), Quarter>,

@@ -12,7 +12,6 @@ use crate::log::text::{decode_base64, encode_base64};
 
 /// What a key's signatures are over and what form they have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum SignatureType {
     /// 0x01: Ed25519 over the note's text, as a log signs its checkpoints.
     Ed25519,

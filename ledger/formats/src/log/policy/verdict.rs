@@ -35,7 +35,6 @@ pub struct BadLine {
 
 /// Why a trusted key's line is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum BadLineReason {
     /// The signature fails verification.
     #[error(transparent)]

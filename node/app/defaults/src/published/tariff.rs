@@ -13,7 +13,6 @@ use wattle_words::language::tr;
 
 /// The retail prices that a grid company published for one month and voltage.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PublishedTariff {
     /// Table and voltage, such as `shanghai-2026-10/10kV`.
     pub name: String,

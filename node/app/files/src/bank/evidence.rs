@@ -15,7 +15,6 @@ const CANDIDATES_MAX: usize = 200;
 
 /// Why a row that looks like a receipt may not be one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Objection {
     /// The row has this status, which is not a success.
     Status(String),

@@ -9,7 +9,6 @@ use crate::records::amounts::Basis;
 
 /// What a column holds. Each role has one unit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum SheetRole {
     /// Nothing that is imported.
     Ignore,
@@ -225,7 +224,6 @@ impl SheetRole {
 
 /// What a row's meter measures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum RowKind {
     /// A tenant's use.
     Tenant,

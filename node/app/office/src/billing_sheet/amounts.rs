@@ -24,7 +24,6 @@ use crate::{Park, Records};
 
 /// What a sheet says about each tenant's bill.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SheetAmounts {
     /// The month that it bills.
     pub month: LocalMonth,

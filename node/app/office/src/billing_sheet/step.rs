@@ -18,7 +18,6 @@ pub type ListCheck<'a> = &'a mut dyn FnMut(&Fields) -> Option<CheckedForm>;
 
 /// The next signature.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct SheetStep {
     /// Whether it registers rows or terms. The sheet must be converted again afterwards.
     pub registers: bool,

@@ -16,7 +16,6 @@ use crate::{Fields, Park, Records};
 
 /// The meters of one building, or the main meters.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Building {
     /// Its heading.
     pub name: String,
@@ -26,7 +25,6 @@ pub struct Building {
 
 /// The typed rows of a round, by what happens to them.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct CheckedRound {
     /// The rows that raise no doubt, or whose doubts are confirmed.
     pub ready: Vec<(ListedMeter, Review)>,

@@ -30,7 +30,6 @@ pub struct Review<'a> {
 
 /// A problem of a draft, or several of one kind, for which the office gives one reason.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Warning {
     /// The code, such as `money.margin` or `draft.gap`.
     pub code: String,

@@ -13,7 +13,6 @@ use crate::{Park, Period};
 
 /// A plant owner's proposal.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct OfferRequest {
     /// The plant's point.
     pub plant: PointId,

@@ -85,7 +85,6 @@ pub fn undeducted<'a>(notes: impl IntoIterator<Item = &'a Note>, directory: &str
 
 /// A correction, calculated.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct CorrectionPlan {
     /// The registrar's actions for the open months, followed by the treasurer's notes.
     pub plan: Plan,

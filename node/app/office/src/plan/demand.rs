@@ -226,7 +226,6 @@ pub(super) fn action(point: PointId, month: LocalMonth, watts: u32, reason: &str
 
 /// One month's maximum-demand register.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct DemandEntry {
     /// Its value and status.
     pub demand: Demand,

@@ -23,7 +23,6 @@ use crate::{Park, Records, utility_bill};
 
 /// Some of the registrar's actions that belong together.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Derived {
     /// The first month whose bills depend on them, if any do.
     pub month: Option<LocalMonth>,

@@ -39,7 +39,6 @@ const MEAN_WEIGHT: i128 = 20;
 
 /// What follows from a draft's long gaps.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct GapProfiles {
     /// The profiles that are not signed yet. They never stop an approval.
     pub due: Vec<Derived>,

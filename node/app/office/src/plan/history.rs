@@ -90,7 +90,6 @@ pub(super) fn spread_energies(
 
 /// Primary energy over a period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Usage {
     /// Watt-hours.
     pub energy_wh: i128,

@@ -13,7 +13,6 @@ use crate::{Park, Period, Records, directory};
 
 /// What importing a meter's values would bill.
 #[derive(Debug, Default, Serialize)]
-#[non_exhaustive]
 pub struct ImportPreview {
     /// Whose meter it is.
     pub owner: String,

@@ -34,7 +34,6 @@ pub(crate) const UPLIFT_BP_MAX: u32 = 1_000;
 /// How a lease prices grid energy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum LeasePricing {
     /// By an existing tariff.
     Tariff(TariffId),
@@ -46,7 +45,6 @@ pub enum LeasePricing {
 
 /// The terms to change. The others keep their values.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LeaseChange {
     /// The price of energy.
     pub pricing: Option<LeasePricing>,

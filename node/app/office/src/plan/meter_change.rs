@@ -21,7 +21,6 @@ pub type Registers = (WattHours, Option<[WattHours; BANDS]>);
 
 /// A new device in a meter's place.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct MeterChange {
     /// The meter, whose ID stays.
     pub meter: MeterId,

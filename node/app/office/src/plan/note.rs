@@ -21,7 +21,6 @@ use crate::Park;
 
 /// A note of one line, whose amount the office has calculated itself.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct NoteRequest {
     /// Whose account it is.
     pub participant: ParticipantId,

@@ -26,7 +26,6 @@ use crate::Park;
 
 /// Who orders, as far as that is known.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Trader<'a> {
     /// Park time.
     pub now: &'a CheckTime,
@@ -61,7 +60,6 @@ impl<'a> Trader<'a> {
 
 /// How orders may be filled. The default accepts any part, at any time until gate closure.
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct Execution {
     /// The smallest fill.
     pub minimum: Option<WattHours>,

@@ -29,7 +29,6 @@ pub use prices::{can_bill_at_prices, has_trades};
 
 /// The office's choices from a month on. An omitted one stays as it is.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PassOn {
     /// Whether tenants pay the bill's own prices, with this surcharge per kWh.
     pub prices: Option<Option<Price>>,
@@ -78,7 +77,6 @@ impl PassOn {
 
 /// A utility bill with all that follows from it.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct BillPlan {
     /// The whole plan.
     pub plan: Plan,

@@ -19,7 +19,6 @@ pub(crate) const TYPING_DELAY_DAYS: i64 = 14;
 
 /// A transfer between a participant and the park.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct PaymentRequest {
     /// Whose account it is.
     pub participant: ParticipantId,
@@ -155,7 +154,6 @@ pub fn reversal(participant: ParticipantId, amount: Money, entry: u64, date: Dat
 
 /// The values that replace those of a payment.
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct Replacement {
     /// The right account.
     pub participant: Option<ParticipantId>,

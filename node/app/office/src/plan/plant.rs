@@ -25,7 +25,6 @@ use crate::{Park, Records, directory, values};
 
 /// Where the plant is connected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Wiring {
     /// On the park's side of the tenant's meter, which still counts all consumption.
     BeforeMeter,
@@ -35,7 +34,6 @@ pub enum Wiring {
 
 /// A register that the plant adds.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct NewMeter {
     /// Its asset number. That of a two-way meter defaults to the present meter's.
     pub asset: Option<String>,
@@ -49,7 +47,6 @@ pub struct NewMeter {
 
 /// What the office knows about the plant.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct PlantRequest {
     /// The tenant's present point.
     pub point: PointId,

@@ -25,7 +25,6 @@ use crate::Park;
 
 /// A new version of some prices.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub enum Prices {
     /// A tariff that is the same on every day.
     Tariff(TariffId, Tariff),

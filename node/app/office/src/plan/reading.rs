@@ -21,7 +21,6 @@ use crate::{Park, Records, directory};
 
 /// What a meter displayed, without its ratio.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct ReadingRequest {
     /// The meter.
     pub meter: MeterId,

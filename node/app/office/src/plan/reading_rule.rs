@@ -32,7 +32,6 @@ const MID_MONTH_DAYS: std::ops::Range<u8> = 5..READING_DAY_MAX;
 
 /// What the office asks for. Whatever it leaves open stays as it is.
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct RuleChange {
     /// The reading day.
     pub day: Option<u8>,

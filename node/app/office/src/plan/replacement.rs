@@ -10,7 +10,6 @@ use crate::Records;
 /// A value in a file that may differ from the recorded one. For a closed month, only the
 /// calculation shows whether an earlier correction has already replaced it.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Difference {
     /// Which value it is, with the old and the new one if they are known.
     pub text: String,
@@ -35,7 +34,6 @@ pub enum Replace {
 
 /// The differences that change something, calculated.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Replacement {
     /// The notes for closed months and the actions for open ones.
     pub correction: CorrectionPlan,

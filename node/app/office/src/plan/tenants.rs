@@ -55,7 +55,6 @@ pub trait Sources {
 
 /// When new points and meters start.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Start {
     /// The start of rows without a date.
     pub default: DeliveryInterval,
@@ -106,7 +105,6 @@ impl Start {
 
 /// What a list asks for.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct ListPlan {
     /// The registrar's steps, in order.
     pub planned: Vec<PlannedStep>,
@@ -150,7 +148,6 @@ impl ListPlan {
 
 /// One step, with the line that asks for it.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct PlannedStep {
     /// The line of the file.
     pub line: u64,

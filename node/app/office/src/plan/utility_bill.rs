@@ -30,7 +30,6 @@ const STEADY_PERCENT: std::ops::RangeInclusive<i128> = 90..=110;
 
 /// A month's utility bill.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct UtilityBillRequest {
     /// The month.
     pub month: LocalMonth,

@@ -24,7 +24,6 @@ use crate::plan::{Refusal, derive};
 
 /// The oldest open month, as it will be when it has ended.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Notices {
     /// The month.
     pub month: LocalMonth,

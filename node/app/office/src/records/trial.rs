@@ -25,7 +25,6 @@ use crate::review::{BillChange, Effect, Impact, ResultChange, Trial};
 
 /// What shortens the wait for a trial's drafts, or shows how long it is.
 #[derive(Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct Drafting<'a> {
     /// The draft of the unchanged ledger, if the caller has calculated it.
     pub unchanged: Option<&'a [MonthDraft]>,

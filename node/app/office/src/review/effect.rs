@@ -13,7 +13,6 @@ use wattle_words::shown;
 
 /// How much a plan can change the bills of open months, which decides whether it is worth a draft.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Impact {
     /// A payment, a key, one new reading, or a change in the future.
     #[default]
@@ -26,7 +25,6 @@ pub enum Impact {
 
 /// What became of a plan on a copy of the ledger.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Trial {
     /// The index of the first rejected action, and its rejection.
     pub rejection: Option<(usize, Rejection)>,
@@ -36,7 +34,6 @@ pub struct Trial {
 
 /// The bills and results that a plan changes. Amounts include VAT.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Effect {
     /// Whether the open months were drafted with and without the plan.
     pub is_drafted: bool,
@@ -58,7 +55,6 @@ pub struct Effect {
 
 /// One participant's bill for a month, before and after.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct BillChange {
     /// The participant.
     pub participant: ParticipantId,
@@ -79,7 +75,6 @@ pub struct BillChange {
 
 /// The landlord's result for a month: all bills and notes but its own, less the utility bill.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct ResultChange {
     /// The month.
     pub month: LocalMonth,

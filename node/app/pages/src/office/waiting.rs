@@ -42,7 +42,6 @@ pub(super) fn reason() -> String {
 
 /// The items of `wattle sign` that no form has requested.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct OtherItems {
     /// The months whose bills a browser has changed.
     pub changes: ChangeReport,

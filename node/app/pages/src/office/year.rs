@@ -25,7 +25,6 @@ const NANO: i128 = Money::YUAN.0 as i128;
 
 /// What needs the owner's attention today, whichever year is shown.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Today {
     /// Each tenant's unpaid bills and notes, in nano-yuan.
     pub debts: Vec<i128>,

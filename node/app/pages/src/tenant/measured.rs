@@ -15,7 +15,6 @@ use crate::ui::heading;
 
 /// The readings and bills of a tenant whose meters are all read by hand.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct HandReadings {
     /// Each meter's description and last reading.
     pub meters: Vec<(String, Reading)>,

@@ -17,7 +17,6 @@ pub const VOTERS_MIN: usize = 3;
 
 /// One step toward a single voter or at least three, all of which answer.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Step {
     /// This voter is absent, and no majority answers. It must start, or the park be restored.
     Restore(NodeId),

@@ -35,7 +35,6 @@ pub struct Comparison<'a> {
 
 /// What a contract would have changed for a buyer in a past period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Estimate {
     /// The first and last interval with the buyer's data.
     pub period: (DeliveryInterval, DeliveryInterval),

@@ -15,7 +15,6 @@ use crate::account::{Customer, EntryKind, fen};
 
 /// A bill against that of the month before. Amounts are nano-yuan in whole fen.
 #[derive(Debug, Clone, Copy, Serialize)]
-#[non_exhaustive]
 pub struct BillChange {
     /// The month before.
     pub previous_month: LocalMonth,

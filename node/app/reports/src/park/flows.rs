@@ -15,7 +15,6 @@ use super::ParkDay;
 
 /// The energy of some metering points. What comes in equals what goes out.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Flows {
     /// Solar generation.
     pub solar: WattHours,
@@ -129,7 +128,6 @@ impl<'a> Sum<&'a Flows> for Flows {
 
 /// The whole park's energy. A value that would reveal a tenant's meter is `None`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ParkTotals {
     /// Solar generation.
     pub solar: Option<WattHours>,
@@ -208,7 +206,6 @@ impl ParkTotals {
 
 /// The time that some flows cover.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum FlowPeriod {
     /// The latest interval that most meters have reported.
     Live(DeliveryInterval),
@@ -220,7 +217,6 @@ pub enum FlowPeriod {
 
 /// The park's flows as one reader may see them.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ParkFlows {
     /// What they cover.
     pub period: FlowPeriod,

@@ -11,7 +11,6 @@ use crate::trading::TradedEnergy;
 
 /// A closed month's flows.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct MonthFlows {
     /// The totals for a reader who may see every meter.
     pub all: ParkTotals,

@@ -11,7 +11,6 @@ use crate::shared_energy;
 
 /// What a notice states besides the month's totals.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct NoticeDetails {
     /// The landlord's legal name.
     pub issuer: String,

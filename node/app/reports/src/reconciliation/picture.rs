@@ -8,7 +8,6 @@ use super::ReconciliationReport;
 
 /// A balance whose two sides have the same total.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Picture {
     /// The heading, which says whether the balance is of energy or money.
     pub title: String,
@@ -22,7 +21,6 @@ pub struct Picture {
 
 /// A part of one side.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Share {
     /// Its name.
     pub label: String,

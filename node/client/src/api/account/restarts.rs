@@ -11,7 +11,6 @@ use super::BillDetails;
 
 /// A replacement, reset or new transformer.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct MeterRestart {
     meter: MeterId,
     at: DeliveryInterval,

@@ -14,7 +14,6 @@ const READ_BACK_DELAYS_MS: [u64; 3] = [0, 200, 800];
 
 /// Options for [`Device::control`](crate::Device::control).
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct Control {
     /// Accept a device that would keep the setpoint indefinitely.
     pub allow_no_revert_timer: bool,

@@ -37,7 +37,6 @@ pub struct Frame {
 
 /// Why a frame cannot be parsed.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[non_exhaustive]
 pub enum FrameError {
     /// The frame is not complete; read on.
     #[error("{}", tr!("incomplete frame"))]

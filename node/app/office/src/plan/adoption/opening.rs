@@ -22,7 +22,6 @@ const NEW_DEVICE_HOURS: i128 = 2;
 
 /// What a meter showed when its billing began.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Opening {
     /// The register that the office has stated.
     Stated(WattHours),
@@ -32,7 +31,6 @@ pub enum Opening {
 
 /// A meter that has no register in the ledger, apart from the 0 that stands for a blank cell.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct MissingOpening {
     /// The meter.
     pub meter: MeterId,

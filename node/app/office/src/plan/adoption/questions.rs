@@ -14,7 +14,6 @@ use crate::{Park, Records};
 
 /// What a meter showed when it was replaced or restarted its count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum LastRegister {
     /// The register that the office has stated.
     Stated(WattHours),
@@ -24,7 +23,6 @@ pub enum LastRegister {
 
 /// The office's answers, by meter.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Answers {
     /// To [`Subject::Opening`].
     pub openings: BTreeMap<MeterId, Opening>,
@@ -42,7 +40,6 @@ pub struct Answers {
 
 /// A fact about one meter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Subject {
     /// Its register when its billing began.
     Opening,
@@ -58,7 +55,6 @@ pub enum Subject {
 
 /// Something that a person should be asked before the adoption.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Question {
     /// The meter.
     pub meter: MeterId,

@@ -225,7 +225,6 @@ impl Request {
 
 /// The corrections behind some notes, oldest first.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct EarlierCorrections {
     /// The corrections, without those that a later one replaces.
     pub corrections: Vec<Correction>,

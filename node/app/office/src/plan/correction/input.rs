@@ -22,7 +22,6 @@ use crate::readings::demand::{DemandRegister, with_earlier};
 
 /// A corrected input. Its JSON is recorded in the ledger, and its notes cite the hash of that.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Correction {
     pub(super) from: DeliveryInterval,
     pub(super) through: Option<LocalMonth>,
@@ -53,7 +52,6 @@ pub(super) enum Error {
 /// The right value. A correction lasts as long as the wrong value did.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Input {
     /// A transformer ratio.
     Ratio {

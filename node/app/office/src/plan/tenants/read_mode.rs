@@ -11,7 +11,6 @@ use crate::values;
 
 /// The user's answer. A hand-read meter's hours of use decide its time-of-use charges.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ReadMode {
     /// By hand, and the energy is used by day.
     DayShift,

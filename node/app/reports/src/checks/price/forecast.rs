@@ -21,7 +21,6 @@ pub struct PoolHistory {
 
 /// The price at which the pool is expected to trade.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ExpectedPrice {
     /// The price, without wheeling.
     pub price: Price,
@@ -32,7 +31,6 @@ pub struct ExpectedPrice {
 /// What an expected price is based on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum PriceSource {
     /// The pool's prices at that time of day, while the grid's prices were the same.
     RecentPrices,
