@@ -345,7 +345,8 @@ class Life:
     def retire_meter_key(self, machine: int, meter: int) -> None:
         key = self.estate.shell(f"find {GATEWAY} -name meter-{meter}.pem", machine).split()
         text = self.estate.shell(f"cat {min(key, key=len)}", machine)
-        self.retire(text, f"metering read --automatic --meter {meter} --register {{meter{meter}}}Wh --yes")
+        reading = f"--meter {meter} --register {{meter{meter}}}Wh"
+        self.retire(text, f"metering read --automatic {reading} --yes")
 
     def retire(self, key: str, command: str) -> None:
         file = self.estate.home / f"m{REGULATOR}/retired-{next(self.numbers)}.pem"

@@ -26,6 +26,13 @@ pub(super) fn read(
     let meter = MeterId(args.meter);
     let now = park.office(registry).now;
     let time = args.at.map_or(Ok(now), |at| at.interval(park.clock()))?;
+    // The true reading would later contradict one that was signed too early.
+    if args.automatic && time > now {
+        return Err(Failure::usage(
+            tr!("{} is in the future", park.interval_text(time)),
+            tr!("specify the time at which the meter was read"),
+        ));
+    }
     if !args.band.is_empty() {
         crate::shared::changes::billing_rules::rules(registry)?;
     }
