@@ -452,6 +452,11 @@ impl Book {
         self.orders.count() as usize
     }
 
+    /// Whether no order rests.
+    pub fn is_empty(&self) -> bool {
+        self.orders.count() == 0
+    }
+
     /// An open order by its id.
     pub fn order(&self, id: u32) -> Option<OpenOrder> {
         let slot = self.ids.get(id, &self.orders)?;

@@ -83,13 +83,13 @@ impl DeliveryInterval {
     /// How long before the start the gate closes: 5 minutes.
     pub const GATE_BEFORE_START_MS: u64 = 5 * MINUTE_MS;
     /// How long before the gate orders become firm: 5 minutes.
-    pub const FIRM_BEFORE_GATE_MS: u64 = 5 * MINUTE_MS;
+    pub(crate) const FIRM_BEFORE_GATE_MS: u64 = 5 * MINUTE_MS;
     /// How long after the end the initial settlement runs: 60 minutes.
-    pub const SETTLEMENT_AFTER_END_MS: u64 = 60 * MINUTE_MS;
+    pub(crate) const SETTLEMENT_AFTER_END_MS: u64 = 60 * MINUTE_MS;
     /// Day of the next local month on which the final run takes place, at 00:00 park time.
-    pub const FINAL_RUN_DAY: u8 = 8;
+    pub(crate) const FINAL_RUN_DAY: u8 = 8;
     /// How many years a certificate is valid, counted from its month.
-    pub const CERTIFICATE_YEARS: i64 = 2;
+    pub(crate) const CERTIFICATE_YEARS: i64 = 2;
 
     /// The interval that `moment` lies in. Its start belongs to it, its end to the next.
     pub const fn containing(moment: Timestamp) -> DeliveryInterval {

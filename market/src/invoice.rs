@@ -13,7 +13,7 @@ pub const DEMAND_PRICE_MAX: i64 = 1_000_000_000;
 /// Greatest fixed fee of a point and month: a million yuan.
 pub const FEE_MAX: Money = Money(1_000_000 * Money::YUAN.0);
 /// Greatest VAT rate: 100 percent.
-pub const VAT_BASIS_POINTS_MAX: u32 = 10_000;
+pub(crate) const VAT_BASIS_POINTS_MAX: u32 = 10_000;
 
 /// Monthly charges in addition to energy, including VAT.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]

@@ -19,10 +19,10 @@ pub const POSITION_MAX_WH: i64 = 1 << 32;
 pub const PRICE_MAX: i64 = 100_000_000;
 
 /// Greatest number of points in one settlement.
-pub const POINTS_MAX: usize = 1 << 16;
+pub(crate) const POINTS_MAX: usize = 1 << 16;
 
 /// Greatest number of orders in one gate auction.
-pub const AUCTION_ORDERS_MAX: usize = 1 << 20;
+pub(crate) const AUCTION_ORDERS_MAX: usize = 1 << 20;
 
 /// The maximum number of bundles in a joint auction, which takes at most one more round than this.
 pub const BUNDLES_MAX: usize = 64;
@@ -34,13 +34,13 @@ pub const BUNDLE_LEGS_MAX: usize = 96;
 pub const BUNDLE_ENERGY_MAX_WH: i64 = 1 << 35;
 
 /// Greatest number of seasons of a tariff: one for each month.
-pub const TARIFF_SEASONS_MAX: usize = 12;
+pub(crate) const TARIFF_SEASONS_MAX: usize = 12;
 
 /// Greatest number of ranges of one tariff season: one for each quarter of an hour.
-pub const TARIFF_RANGES_MAX: usize = 96;
+pub(crate) const TARIFF_RANGES_MAX: usize = 96;
 
 /// The maximum number of daily schedules in a calendar tariff: one per month and day type.
-pub const TARIFF_DAYS_MAX: usize = 48;
+pub(crate) const TARIFF_DAYS_MAX: usize = 48;
 
 /// Greatest energy in any tranche of a point.
 ///

@@ -18,7 +18,7 @@ use crate::units::{Price, WattHours};
 
 /// The most orders removed one at a time, which bounds the work at gate closure. If a fill is still
 /// below its minimum after that, all orders with a minimum are removed at once.
-pub const REMOVALS_MAX: usize = 256;
+pub(crate) const REMOVALS_MAX: usize = 256;
 
 /// A quote that fills at least its minimum quantity, or not at all.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -230,7 +230,7 @@ pub fn routes() -> Vec<(&'static str, String)> {
 }
 
 /// All paths: those of the API, and the pages.
-pub fn router(api: Api) -> Router {
+pub(crate) fn router(api: Api) -> Router {
     let routes = paths::groups().into_iter().flat_map(|group| group.routes);
     routes
         .fold(Router::new(), |router, route| {

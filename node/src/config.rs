@@ -164,7 +164,7 @@ impl Default for RaftSettings {
 
 impl RaftSettings {
     /// When a snapshot is taken.
-    pub fn snapshot_rule(&self) -> SnapshotRule {
+    pub(crate) fn snapshot_rule(&self) -> SnapshotRule {
         SnapshotRule {
             // The window must hold two snapshot periods, a third whose snapshot is being written,
             // and the entries that arrive meanwhile.

@@ -57,7 +57,7 @@ use wattle_replica::replica::Replica;
 use wattle_state::ledger::Ledger;
 
 /// Name of the file in the data folder that says where a started node listens.
-pub const READY_FILE: &str = "ready.json";
+pub(crate) const READY_FILE: &str = "ready.json";
 
 /// Run a building's node in a Wattle park.
 #[derive(Debug, Parser)]

@@ -10,9 +10,9 @@ mod gate;
 mod round;
 mod view;
 
-pub use gate::{Handle, LoopClosed, Receiver, Submission, SubmitError};
-pub use round::Pause;
-pub use view::{Counters, View};
+pub(crate) use gate::{Handle, LoopClosed, Receiver, SubmitError};
+pub(crate) use round::Pause;
+pub(crate) use view::{Counters, View};
 
 use crate::api::extent;
 use crate::clock::Clock;
@@ -51,10 +51,10 @@ const SWEEP: Duration = Duration::from_secs(1);
 const TICKS_BEHIND_MAX: u32 = 3;
 
 /// The clock, shared with the API.
-pub type SharedClock = Arc<Mutex<Clock>>;
+pub(crate) type SharedClock = Arc<Mutex<Clock>>;
 
 /// Park time by a shared clock.
-pub fn now(clock: &SharedClock) -> Timestamp {
+pub(crate) fn now(clock: &SharedClock) -> Timestamp {
     lock(clock).now()
 }
 
@@ -64,13 +64,13 @@ pub(crate) fn lock(clock: &SharedClock) -> MutexGuard<'_, Clock> {
 }
 
 /// The clock's current speed, in milliseconds of park time per real millisecond.
-pub fn speed(clock: &SharedClock) -> u32 {
+pub(crate) fn speed(clock: &SharedClock) -> u32 {
     lock(clock).speed()
 }
 
 /// A fatal error in the event loop.
 #[derive(Debug, thiserror::Error)]
-pub enum LoopError {
+pub(crate) enum LoopError {
     /// The store failed.
     #[error(transparent)]
     Storage(#[from] StorageError),
@@ -95,7 +95,7 @@ pub enum LoopError {
 }
 
 /// The loop and all that it owns.
-pub struct EventLoop {
+pub(crate) struct EventLoop {
     replica: Replica,
     storage: Storage,
     history: History,
@@ -126,7 +126,7 @@ impl EventLoop {
     ///
     /// # Errors
     /// Any [`LoopError`].
-    pub fn new(
+    pub(crate) fn new(
         replica: Replica,
         storage: Storage,
         (history, index): (History, Index),
@@ -188,7 +188,7 @@ impl EventLoop {
     }
 
     /// A reader for the history's files that bypasses the event loop.
-    pub fn history_reader(&self) -> HistoryReader {
+    pub(crate) fn history_reader(&self) -> HistoryReader {
         self.history.reader()
     }
 
@@ -197,7 +197,7 @@ impl EventLoop {
     ///
     /// # Errors
     /// Any [`LoopError`].
-    pub fn run(mut self, receiver: &Receiver, network: Outbound) -> Result<(), LoopError> {
+    pub(crate) fn run(mut self, receiver: &Receiver, network: Outbound) -> Result<(), LoopError> {
         network.set_dismissals(self.replica.dismissals());
         network.set_peers(self.peers.clone());
         self.network = Some(network);

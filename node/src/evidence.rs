@@ -134,7 +134,7 @@ impl EvidenceStore {
     }
 
     /// Whether evidence on this subject would be stored, so that callers can avoid building it.
-    pub fn wants(&self, subject: &Subject) -> bool {
+    pub(crate) fn wants(&self, subject: &Subject) -> bool {
         let is_complete = matches!(subject, Subject::Events { .. });
         match self.kept.get(subject) {
             Some(_) => !is_complete,
@@ -158,7 +158,7 @@ impl EvidenceStore {
     }
 
     /// What a file is about.
-    pub fn subject_of(&self, id: &Hash) -> Option<Subject> {
+    pub(crate) fn subject_of(&self, id: &Hash) -> Option<Subject> {
         let mut kept = self.kept.iter();
         kept.find(|(_, kept)| kept.id == *id)
             .map(|(subject, _)| *subject)

@@ -20,7 +20,7 @@ mod storage;
 
 pub use reader::HistoryReader;
 pub(crate) use repair::Repairs;
-pub use replay::FullFiles;
+pub(crate) use replay::FullFiles;
 pub(crate) use storage::BundleStorage;
 
 use crate::folder;
@@ -194,7 +194,7 @@ impl History {
     ///
     /// # Errors
     /// [`HistoryError::File`] and [`HistoryError::Damaged`].
-    pub fn restore_partials(&self) -> Result<(), HistoryError> {
+    pub(crate) fn restore_partials(&self) -> Result<(), HistoryError> {
         // Later committed entries have yet to arrive from the leader.
         let retained = self
             .partials
@@ -308,7 +308,7 @@ impl History {
     /// Retains the latest checkpoint permanently if it completes a month. A failure is harmless,
     /// because a later one is retained instead. `final_due` is the time of the next interval's
     /// final settlement, in parks that have one.
-    pub fn keep_for_month(&mut self, clock: (Timestamp, i16), final_due: Option<Timestamp>) {
+    pub(crate) fn keep_for_month(&mut self, clock: (Timestamp, i16), final_due: Option<Timestamp>) {
         let published = self.published;
         let size = self.builder.size();
         let (now, offset) = clock;
@@ -320,7 +320,7 @@ impl History {
 
     /// Like `keep_for_month`, for a month closed under the billing rules, which have no fixed
     /// closing day. `end` identifies the month. Returns false if it already has its checkpoint.
-    pub fn keep_for_close(&mut self, end: Timestamp) -> bool {
+    pub(crate) fn keep_for_close(&mut self, end: Timestamp) -> bool {
         let is_new = !self.months.has(end);
         let is_kept = self.months.keep(end.0, self.published, self.builder.size());
         self.note_kept(is_kept);
@@ -364,7 +364,7 @@ impl History {
     }
 
     /// The open bundle, with the index of its first leaf.
-    pub fn open_bundle(&self) -> (u64, Vec<u8>) {
+    pub(crate) fn open_bundle(&self) -> (u64, Vec<u8>) {
         let width = u64::from(TILE_WIDTH);
         let first = self.builder.size() / width * width;
         let partials = self.builder.partials();

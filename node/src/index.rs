@@ -233,7 +233,7 @@ impl Index {
     ///
     /// # Panics
     /// As [`Self::append`].
-    pub fn append_and_show(
+    pub(crate) fn append_and_show(
         &mut self,
         first: u64,
         leaves: &[Vec<u8>],
@@ -309,13 +309,13 @@ impl Index {
     }
 
     /// A participant's deposits and withdrawals, by the time of their batch.
-    pub fn funds(&self, of: ParticipantId, from: Timestamp, to: Timestamp) -> LeafCursor {
+    pub(crate) fn funds(&self, of: ParticipantId, from: Timestamp, to: Timestamp) -> LeafCursor {
         self.find(Span::new(Kind::Funds, of.0, from.0, to.0))
     }
 
     /// A participant's facts for closed months, by the month's last interval. Residue is indexed by
     /// the time of its batch.
-    pub fn months_of(
+    pub(crate) fn months_of(
         &self,
         of: ParticipantId,
         from: DeliveryInterval,
@@ -418,7 +418,7 @@ impl Index {
     }
 
     /// The state root in the last seal leaf.
-    pub fn state_root(&self) -> Option<Hash> {
+    pub(crate) fn state_root(&self) -> Option<Hash> {
         self.state_root
     }
 
@@ -429,7 +429,7 @@ impl Index {
 
     /// The time of the first seal beyond `size`. Files are searched only if nothing has been sealed
     /// for a long time, and unreadable ones are skipped.
-    pub fn seal_after(&self, size: u64) -> Option<Timestamp> {
+    pub(crate) fn seal_after(&self, size: u64) -> Option<Timestamp> {
         self.last_seal.filter(|last| *last > size)?;
         self.seals(size).after(size)
     }

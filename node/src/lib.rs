@@ -43,18 +43,16 @@
 pub mod api;
 pub mod config;
 pub mod daemon;
-pub mod event_loop;
+pub(crate) mod event_loop;
 pub mod evidence;
 pub mod history;
 pub mod index;
 pub mod network;
-#[doc(hidden)]
 pub mod ports;
-#[doc(hidden)]
 pub mod process;
 pub mod restore;
-pub mod scrub;
-pub mod sessions;
+pub(crate) mod scrub;
+pub(crate) mod sessions;
 pub mod setup;
 pub mod snapshots;
 pub mod storage;
@@ -69,7 +67,7 @@ mod folder;
 mod following;
 mod lock_states;
 mod memory;
-pub mod notices;
+pub(crate) mod notices;
 mod panics;
 mod recorder;
 mod replacement;

@@ -32,7 +32,7 @@ use wattle_formats::registration::NodeId;
 use wattle_replica::message::PeerMessage;
 
 /// A message of a peer is at most this long; a longer one is not sent and not read.
-pub const MESSAGE_BYTES_MAX: usize = 256 * 1024;
+pub(crate) const MESSAGE_BYTES_MAX: usize = 256 * 1024;
 /// A frame that a peer has not read within this time is lost, and the connection is renewed.
 const FRAME_TIMEOUT: Duration = Duration::from_secs(5);
 

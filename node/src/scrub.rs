@@ -50,12 +50,12 @@ pub struct Scrub {
 
 impl Scrub {
     /// Bundles that were checked since the start.
-    pub fn checked(&self) -> u64 {
+    pub(crate) fn checked(&self) -> u64 {
         self.checked.load(Ordering::Relaxed)
     }
 
     /// Files of the history that are damaged or missing, as far as is known.
-    pub fn damaged(&self) -> u64 {
+    pub(crate) fn damaged(&self) -> u64 {
         lock(&self.damaged).len() as u64
     }
 

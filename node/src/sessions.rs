@@ -20,7 +20,7 @@ use wattle_ordered::Map;
 /// The lifetime of a ticket.
 const TICKET: Duration = Duration::from_secs(60);
 /// The lifetime of a session.
-pub const SESSION: Duration = Duration::from_secs(3_600);
+pub(crate) const SESSION: Duration = Duration::from_secs(3_600);
 /// The most tickets and sessions per key. Beyond this, the one that expires first is evicted.
 const OF_ONE_KEY_MAX: usize = 16;
 

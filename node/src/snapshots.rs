@@ -18,7 +18,7 @@
 
 mod file;
 pub(crate) mod progress;
-pub mod rebuild;
+pub(crate) mod rebuild;
 
 pub use file::{SnapshotFile, SnapshotFileError, SnapshotPosition};
 
@@ -207,7 +207,7 @@ impl Snapshots {
     ///
     /// # Errors
     /// The writer thread's error.
-    pub fn next_written(&mut self) -> Result<Option<StoredSnapshot>, SnapshotError> {
+    pub(crate) fn next_written(&mut self) -> Result<Option<StoredSnapshot>, SnapshotError> {
         match self.written.try_recv() {
             Ok(written) => {
                 let written = written?;
@@ -259,7 +259,7 @@ fn paths(folder: &Path, extension: &str) -> Result<Vec<PathBuf>, SnapshotError> 
 ///
 /// # Errors
 /// [`SnapshotError::File`].
-pub fn read_places(folder: &Path) -> Result<Vec<SnapshotPosition>, SnapshotError> {
+pub(crate) fn read_places(folder: &Path) -> Result<Vec<SnapshotPosition>, SnapshotError> {
     let _watched = crate::watchdog::watch();
     let mut places = Vec::new();
     for path in paths(folder, PLACE_EXTENSION)?.into_iter().rev() {

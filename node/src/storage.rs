@@ -12,7 +12,8 @@ mod sums;
 mod wal;
 
 pub use error::StorageError;
-pub use sums::{Sums, contain_sled_panics};
+pub use sums::Sums;
+pub(crate) use sums::contain_sled_panics;
 
 use crate::folder;
 use change::{Change, Metadata, WalReplay};
@@ -234,7 +235,7 @@ impl Storage {
     }
 
     /// Whether an event is stored as pending and not yet recorded as applied.
-    pub fn is_promised(&self, event: &Hash) -> bool {
+    pub(crate) fn is_promised(&self, event: &Hash) -> bool {
         self.known.is_promised(event)
     }
 

@@ -150,7 +150,7 @@ impl Tls {
     ///
     /// # Errors
     /// A [`TlsError`] that says what to do next.
-    pub fn load_if_there(
+    pub(crate) fn load_if_there(
         raw: &RawTls,
         folder: &Path,
         passphrase: Option<Zeroizing<String>>,

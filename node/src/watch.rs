@@ -91,7 +91,7 @@ impl Watch {
     }
 
     /// The advice for a node that has lost durable data. Once set, it stays until the node stops.
-    pub fn advice_on_memory(&self) -> Option<&'static str> {
+    pub(crate) fn advice_on_memory(&self) -> Option<&'static str> {
         self.has_forgotten.then_some(STALE_WAL_ADVICE)
     }
 
@@ -118,12 +118,12 @@ impl Watch {
 
     /// How far the node's clock is ahead of the log's, in milliseconds of real time; negative if it
     /// is behind. `None` until enough batches have arrived.
-    pub fn clock_ahead_ms(&self) -> Option<i64> {
+    pub(crate) fn clock_ahead_ms(&self) -> Option<i64> {
         self.offset.ahead_ms()
     }
 
     /// The same offset, while it exceeds the limit.
-    pub fn clock_off_ms(&self) -> Option<i64> {
+    pub(crate) fn clock_off_ms(&self) -> Option<i64> {
         self.offset.off_ms()
     }
 }

@@ -139,7 +139,7 @@ impl Witnesses {
     }
 
     /// Adds the stored witness cosignatures to the checkpoint of this size.
-    pub fn with_lines(&self, size: u64, note: Vec<u8>) -> Vec<u8> {
+    pub(crate) fn with_lines(&self, size: u64, note: Vec<u8>) -> Vec<u8> {
         self.older.with_lines(size, note)
     }
 

@@ -1,8 +1,8 @@
 //! What users run to try Wattle. Builds on the harness and never imports the lab.
 
 pub(crate) mod commands;
-pub mod green;
+pub(crate) mod green;
 pub mod import;
 pub(crate) mod repeating_meters;
 pub mod scenario;
-pub mod storm;
+pub(crate) mod storm;

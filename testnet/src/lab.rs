@@ -1,7 +1,7 @@
 //! Benchmarks and fault campaigns. Builds on the harness and never imports the demo.
 
 pub mod bench;
-pub mod chaos;
+pub(crate) mod chaos;
 pub(crate) mod commands;
 pub(crate) mod district;
 pub mod doctor;
@@ -9,4 +9,4 @@ pub mod load;
 mod measure;
 pub mod nightly;
 mod random;
-pub mod verify_speed;
+pub(crate) mod verify_speed;

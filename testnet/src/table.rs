@@ -40,7 +40,7 @@ impl Table {
     }
 
     /// Adds a line across, such as above a total.
-    pub fn rule(&mut self) {
+    pub(crate) fn rule(&mut self) {
         self.0.rule();
     }
 }
@@ -59,7 +59,7 @@ pub fn kilowatt_hours(energy: WattHours) -> String {
 
 /// A share of a whole in per cent with one decimal, `31.4%`; `-` if there is no whole.
 #[must_use]
-pub fn per_cent(part: i64, whole: i64) -> String {
+pub(crate) fn per_cent(part: i64, whole: i64) -> String {
     if whole == 0 {
         return "-".to_owned();
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use jiff::civil::date;
 use wattle_market::units::WattHours;
-use wattle_testnet::datasets::{BundledError, DEFAULT_FIRST_DAY, bundled, park, simbench};
+use wattle_testnet::datasets::{BundledError, DEFAULT_FIRST_DAY, bundled, park};
 use wattle_testnet::profile::{MeterKind, ParkProfile, quarter_of_day};
 
 use crate::wording;

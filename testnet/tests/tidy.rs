@@ -7,6 +7,7 @@ mod layers;
 mod lints;
 mod rule_sets;
 mod systems;
+mod visibility;
 
 use std::collections::BTreeSet;
 use std::fs;

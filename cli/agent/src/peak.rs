@@ -14,7 +14,7 @@ const HALVINGS: usize = 20;
 /// The lowest peak that the battery could have held in the four weeks before `now`, had it done
 /// nothing else. The timer uses it as its import limit.
 #[must_use]
-pub fn attainable(
+pub(crate) fn attainable(
     site: &Site,
     load: &Series,
     sun: Option<&Series>,

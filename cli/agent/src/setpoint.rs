@@ -46,7 +46,7 @@ impl Setpoint {
 
     /// The same with a reserve.
     #[must_use]
-    pub fn with_reserve(mut self, reserve: WattHours) -> Setpoint {
+    pub(crate) fn with_reserve(mut self, reserve: WattHours) -> Setpoint {
         self.keep = self.keep.max(reserve);
         self.give_down_to = self.give_down_to.max(self.keep);
         self.sell_down_to = self.sell_down_to.max(self.keep);

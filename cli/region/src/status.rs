@@ -89,7 +89,7 @@ impl Status {
     }
 
     /// Whether the regulator should follow up with the park.
-    pub fn is_finding(self) -> bool {
+    pub(crate) fn is_finding(self) -> bool {
         matches!(
             self,
             Status::SplitView

@@ -67,7 +67,7 @@ impl Store {
     }
 
     /// Reads an object that the caller may replace.
-    pub fn get_versioned(&self, key: &str) -> Result<Option<(Vec<u8>, Version)>, Error> {
+    pub(crate) fn get_versioned(&self, key: &str) -> Result<Option<(Vec<u8>, Version)>, Error> {
         match &self.0 {
             Backend::Directory(_) => Ok(self.get(key)?.map(|bytes| {
                 let version = Version::of(&bytes);

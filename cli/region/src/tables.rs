@@ -92,7 +92,7 @@ pub const TABLES: [Table; 10] = [
 ];
 
 /// A column of up to 38 digits, `scale` of them after the decimal point.
-pub const fn wide(name: &'static str, scale: u8) -> Column {
+pub(crate) const fn wide(name: &'static str, scale: u8) -> Column {
     let form = Form::Wide(scale);
     Column { name, form }
 }
@@ -140,7 +140,7 @@ pub const fn price(name: &'static str) -> Column {
 }
 
 /// A column of yuan with nine decimals.
-pub const fn cny(name: &'static str) -> Column {
+pub(crate) const fn cny(name: &'static str) -> Column {
     let form = Form::Decimal(9);
     Column { name, form }
 }

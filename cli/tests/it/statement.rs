@@ -13,7 +13,7 @@ use wattle_market::units::Money;
 use wattle_reports::daily::Measure;
 use wattle_reports::energy;
 use wattle_reports::estimates::Estimates;
-use wattle_reports::statement::{Account, moved};
+use wattle_reports::statement::Account;
 use wattle_verify::directory::Directory;
 use wattle_verify::verify;
 use wattle_words::document::Report;
@@ -98,7 +98,7 @@ fn recorded(name: &str) -> (Account, [i128; 2]) {
 
 #[test]
 fn monthly_charges_are_included_in_the_closing_balance() {
-    let (account, [credit, funds]) = recorded("mill");
+    let (account, _) = recorded("mill");
     let mut statement = account.statement;
     let closing = account.closing;
     let charge = |kind, amount| Charge {
@@ -112,7 +112,6 @@ fn monthly_charges_are_included_in_the_closing_balance() {
         charge(ChargeKind::Cut, -50_000_000),
         charge(ChargeKind::Demand, -10_000_000_000),
     ];
-    assert_eq!(moved(&statement), credit + funds - 14_350_000_000);
     let names = (String::new(), String::new());
     let account = Account::sum(statement, names, 480, closing - 14_350_000_000).unwrap();
     assert_eq!(account.opening, 0);

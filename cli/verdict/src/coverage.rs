@@ -156,7 +156,7 @@ pub fn double_signing(case: &ConvictionSummary) -> String {
 }
 
 /// Appends the limits of verification.
-pub fn add_limits(document: &mut Document) {
+pub(crate) fn add_limits(document: &mut Document) {
     document.heading(message!("limits.heading"));
     document.notes([message!("limits.general"), message!("limits.freshness")]);
 }

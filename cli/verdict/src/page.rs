@@ -104,7 +104,7 @@ pub fn results((report, verdict): (&Report, &Verdict<'_>)) -> Document {
 }
 
 /// Appends the totals with their coverage and limits, but only if verification passed.
-pub fn add_results(document: &mut Document, (report, verdict): (&Report, &Verdict<'_>)) {
+pub(crate) fn add_results(document: &mut Document, (report, verdict): (&Report, &Verdict<'_>)) {
     add_recoveries(document, report, verdict);
     let (Some(coverage), summary) = (&verdict.coverage, &report.summary) else {
         return;

@@ -54,6 +54,6 @@ pub fn discarded(discarded: &Discarded) -> String {
 }
 
 /// The newest restore, if an export has no verdict only because the policy predates it.
-pub fn awaits_acceptance(report: &Report) -> Option<&Recovered> {
+pub(crate) fn awaits_acceptance(report: &Report) -> Option<&Recovered> {
     crate::succession::offer(report)?.restores.last()
 }

@@ -128,7 +128,8 @@ impl Inspection {
 
     /// Names the earlier export, for the command that repeats the verification.
     #[must_use]
-    pub fn earlier_named(self, earlier_name: Option<String>) -> Inspection {
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn earlier_named(self, earlier_name: Option<String>) -> Inspection {
         Inspection {
             earlier_name,
             ..self

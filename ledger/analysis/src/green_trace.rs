@@ -215,7 +215,7 @@ impl GreenTrace {
     ///
     /// # Errors
     /// If the export cannot be read, or starts after `from`.
-    pub fn read_with(
+    pub(crate) fn read_with(
         source: &dyn Source,
         period: (DeliveryInterval, DeliveryInterval),
         known: &OpeningStocks,

@@ -4,4 +4,5 @@ mod adjusted;
 mod settled;
 
 pub use adjusted::{AdjustedInterval, AdjustedPoint};
-pub use settled::{IntervalLeaves, SettledInterval, SettledIntervals, SettledPoint};
+pub(crate) use settled::SettledIntervals;
+pub use settled::{IntervalLeaves, SettledInterval, SettledPoint};

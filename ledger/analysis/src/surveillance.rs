@@ -32,7 +32,7 @@ pub use unbacked::UnbackedPair;
 
 /// An order is *late* if it was placed or last changed within this time of gate closure. A
 /// withdrawal is late within this time of orders becoming firm.
-pub const LATE_MS: u64 = 10 * 60_000;
+pub(crate) const LATE_MS: u64 = 10 * 60_000;
 /// Withdrawals are *repeated* from this many orders for the same side, point and interval.
 pub const REPEATED_MIN: u64 = 3;
 

@@ -14,9 +14,9 @@ use bincode::{Decode, Encode};
 use wattle_market::interval::Timestamp;
 
 /// Prefix of a header's signed message.
-pub const BATCH_DOMAIN: &[u8] = b"wattle/batch/v0\n";
+pub(crate) const BATCH_DOMAIN: &[u8] = b"wattle/batch/v0\n";
 /// Prefix of the hash over a batch's event hashes.
-pub const EVENTS_DOMAIN: &[u8] = b"wattle/events/v0\n";
+pub(crate) const EVENTS_DOMAIN: &[u8] = b"wattle/events/v0\n";
 
 /// What the leader signs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]

@@ -10,7 +10,7 @@ use wattle_market::invoice::MonthPrices;
 use wattle_market::units::{Money, WattHours};
 
 /// The largest absolute amount of a utility bill: a billion yuan.
-pub const BILL_AMOUNT_MAX: Money = Money(1_000_000_000 * Money::YUAN.0);
+pub(crate) const BILL_AMOUNT_MAX: Money = Money(1_000_000_000 * Money::YUAN.0);
 
 /// Billing terms used at month close.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]

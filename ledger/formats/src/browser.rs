@@ -14,7 +14,7 @@ use wattle_market::limits::PRICE_MAX;
 use wattle_market::units::{Money, Price};
 
 /// Prefix of the message that a new browser key signs.
-pub const BROWSER_KEY_DOMAIN: &[u8] = b"wattle/browser-key/v0\n";
+pub(crate) const BROWSER_KEY_DOMAIN: &[u8] = b"wattle/browser-key/v0\n";
 /// Prefix of the hash from which an [`unowned_key`] is made.
 const UNOWNED_KEY_DOMAIN: &[u8] = b"wattle/unowned-key/v0\n";
 /// How the reference of a payment's reversal begins. The payment's entry index follows.

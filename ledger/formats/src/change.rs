@@ -14,9 +14,9 @@ use crate::registration::NodeId;
 use wattle_market::interval::Timestamp;
 
 /// Prefix of the hash over a step. In the header, this hash replaces the events hash.
-pub const CHANGE_DOMAIN: &[u8] = b"wattle/change/v0\n";
+pub(crate) const CHANGE_DOMAIN: &[u8] = b"wattle/change/v0\n";
 /// The first bytes of a step's Raft entry. In an ordinary batch they would be an impossible length.
-pub const CHANGE_MARK: [u8; 8] = [0xff; 8];
+pub(crate) const CHANGE_MARK: [u8; 8] = [0xff; 8];
 
 /// The hash by which a header commits to its step.
 pub fn change_hash(change: &MemberChange) -> Hash {

@@ -49,9 +49,9 @@ use wattle_market::units::{Money, Price, WattHours};
 /// Prefix of every event's signed message.
 pub const EVENT_DOMAIN: &[u8] = b"wattle/event/v0\n";
 /// Prefix of the message that a new key signs when it takes over from an old one.
-pub const ROTATION_DOMAIN: &[u8] = b"wattle/rotation/v0\n";
+pub(crate) const ROTATION_DOMAIN: &[u8] = b"wattle/rotation/v0\n";
 /// Prefix of the message that a delegated key signs when a tenant's key gives it limits.
-pub const DELEGATION_DOMAIN: &[u8] = b"wattle/delegation/v0\n";
+pub(crate) const DELEGATION_DOMAIN: &[u8] = b"wattle/delegation/v0\n";
 /// The version of events this program reads and writes.
 pub const EVENT_VERSION: u8 = 0;
 

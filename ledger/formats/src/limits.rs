@@ -80,7 +80,7 @@ pub const METERS_PER_POINT_MAX: usize = 16;
 /// Meters above a sub-meter; deeper nesting is rejected.
 pub const SUB_METER_DEPTH_MAX: usize = 3;
 /// Time-of-use windows of one meter; a setup with more is rejected.
-pub const BAND_WINDOWS_MAX: usize = 64;
+pub(crate) const BAND_WINDOWS_MAX: usize = 64;
 /// How far usage rates and correction notices look back; earlier intervals are ignored.
 pub const LOOKBACK_INTERVALS_MAX: u64 = 400 * 96;
 /// Under the billing rules, a batch starts no due item after this many point- and meter-intervals.
@@ -98,11 +98,11 @@ pub const NOTE_LINES_MAX: usize = 64;
 /// Notes that await a countersignature; the next one is rejected.
 pub const PENDING_NOTES_MAX: usize = 10_000;
 /// Buyers in a solar contract; an offer with more is rejected.
-pub const SUPPLY_BUYERS_MAX: usize = 64;
+pub(crate) const SUPPLY_BUYERS_MAX: usize = 64;
 /// Simultaneous contracts of a buyer, and successive ones of a plant; the next one is rejected.
 pub const SUPPLIES_PER_POINT_MAX: usize = 4;
 /// A solar contract's notice period in days; a longer one is rejected.
-pub const NOTICE_DAYS_MAX: u16 = 3_660;
+pub(crate) const NOTICE_DAYS_MAX: u16 = 3_660;
 /// The lifetime of a tenant's browser key in days; a longer grant is rejected.
 pub const TENANT_BROWSER_DAYS_MAX: u16 = 400;
 /// The lifetime of an office browser key in days; a longer grant is rejected.
@@ -125,7 +125,7 @@ pub const BROWSER_LOSS_BP_MAX: u32 = 2_000;
 /// Deposits that await confirmation; the next one from a browser is rejected.
 pub const UNCONFIRMED_DEPOSITS_MAX: usize = 10_000;
 /// Periods in the history of a meter's identifier; a longer one is rejected.
-pub const IDENTIFIER_PERIODS_MAX: usize = 64;
+pub(crate) const IDENTIFIER_PERIODS_MAX: usize = 64;
 /// Logs that a park follows; a further one is refused.
 pub const FOLLOWED_LOGS_MAX: usize = 64;
 /// A followed log's policy has at most this many bytes; a longer one is refused.

@@ -24,7 +24,7 @@ pub mod note;
 pub mod policy;
 pub mod proof;
 pub mod tiles;
-pub mod tlog_proof;
+pub(crate) mod tlog_proof;
 pub mod tree;
 pub mod witness;
 
@@ -45,4 +45,4 @@ pub use tree::{EMPTY_ROOT, Tree, leaf_hash, node_hash};
 pub const MAX_SIZE: u64 = 1 << 40;
 
 /// The most bytes that a leaf may have: the length prefix of an entry bundle is 16 bits.
-pub const MAX_LEAF_BYTES: usize = 65_535;
+pub(crate) const MAX_LEAF_BYTES: usize = 65_535;

@@ -16,9 +16,9 @@ use bincode::{Decode, Encode};
 use wattle_market::interval::Timestamp;
 
 /// Prefix of what a node signs.
-pub const RECEIPT_DOMAIN: &[u8] = b"wattle/receipt/v0\n";
+pub(crate) const RECEIPT_DOMAIN: &[u8] = b"wattle/receipt/v0\n";
 /// The version of receipts this program reads and writes.
-pub const RECEIPT_VERSION: u8 = 0;
+pub(crate) const RECEIPT_VERSION: u8 = 0;
 /// The most receipts in one file: the accepting node's, and those of leaders that it forwarded to.
 pub const RECEIPTS_MAX: usize = 16;
 

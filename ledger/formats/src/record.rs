@@ -135,9 +135,9 @@ impl Record {
     /// [`BandNames`].
     pub const BAND_NAMES: u16 = 1;
     /// An [`AveragePrice`].
-    pub const AVERAGE_PRICE: u16 = 2;
+    pub(crate) const AVERAGE_PRICE: u16 = 2;
     /// A part of a correction's inputs.
-    pub const CORRECTION: u16 = 3;
+    pub(crate) const CORRECTION: u16 = 3;
     /// An [`Answer`].
     pub const ANSWER: u16 = 4;
     /// A [`Request`].
@@ -145,7 +145,7 @@ impl Record {
     /// A [`Decision`].
     pub const DECISION: u16 = 6;
     /// Whether nodes hide the tenants' names from visitors without a key.
-    pub const HIDDEN_NAMES: u16 = 13;
+    pub(crate) const HIDDEN_NAMES: u16 = 13;
 
     /// The action that hides the tenants' names from visitors without a key, or shows them again.
     pub fn of_hidden_names(are_hidden: bool) -> Action {
@@ -158,7 +158,7 @@ impl Record {
     }
 
     /// Whether visitors see a small park's rounded totals.
-    pub const PUBLIC_TOTALS: u16 = 21;
+    pub(crate) const PUBLIC_TOTALS: u16 = 21;
 
     /// The action that publishes the park's totals, or withholds them again.
     pub fn of_public_totals(is_on: bool) -> Action {
@@ -171,7 +171,7 @@ impl Record {
     }
 
     /// When the opening registers of the park's hand-read meters were read.
-    pub const OPENING_DATE: u16 = 24;
+    pub(crate) const OPENING_DATE: u16 = 24;
 
     /// The action that says in which interval the opening registers began to count.
     pub fn of_opening_date(from: DeliveryInterval) -> Action {
@@ -213,7 +213,7 @@ impl Record {
     }
 
     /// The overrides in this record. It has none if it is of another kind or malformed.
-    pub fn overrides(&self) -> Vec<Override> {
+    pub(crate) fn overrides(&self) -> Vec<Override> {
         self.read(Record::OVERRIDES).unwrap_or_default()
     }
 

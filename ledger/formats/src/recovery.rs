@@ -14,7 +14,7 @@ use serde::Serialize;
 use wattle_market::interval::Timestamp;
 
 /// Prefix of a request's signed message, and of its file.
-pub const RECOVERY_DOMAIN: &[u8] = b"wattle/recovery/v0\n";
+pub(crate) const RECOVERY_DOMAIN: &[u8] = b"wattle/recovery/v0\n";
 
 /// An operation and the signatures collected for it.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]

@@ -7,7 +7,7 @@ use wattle_market::green::Rule;
 use wattle_market::point::PointId;
 
 /// The most points whose plants count as their own rather than the park's; more are rejected.
-pub const OWN_POINTS_MAX: usize = 1_000;
+pub(crate) const OWN_POINTS_MAX: usize = 1_000;
 
 /// Green energy allocation settings, which must be fixed in advance.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]

@@ -10,9 +10,9 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 
 /// Prefix of a blind's preimage.
-pub const BLIND_DOMAIN: &[u8] = b"wattle/blind/v0\n";
+pub(crate) const BLIND_DOMAIN: &[u8] = b"wattle/blind/v0\n";
 /// A batch time at or beyond this is refused: no interval's arithmetic can overflow below it.
-pub const TIME_MAX: Timestamp = Timestamp(1 << 50);
+pub(crate) const TIME_MAX: Timestamp = Timestamp(1 << 50);
 
 /// The one row of the clock table.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]

@@ -30,7 +30,7 @@ pub enum AccountId {
 
 impl AccountId {
     /// The accounts that a park has from its genesis on.
-    pub const OF_THE_PARK: [AccountId; 5] = [
+    pub(crate) const OF_THE_PARK: [AccountId; 5] = [
         AccountId::Cash,
         AccountId::Clearing,
         AccountId::Grid,
@@ -54,7 +54,9 @@ impl JournalEntry {
     }
 
     /// Like [`JournalEntry::new`], for 128-bit amounts in nano-yuan. Accounts may repeat.
-    pub fn of_sums(sums: impl IntoIterator<Item = (AccountId, i128)>) -> Option<JournalEntry> {
+    pub(crate) fn of_sums(
+        sums: impl IntoIterator<Item = (AccountId, i128)>,
+    ) -> Option<JournalEntry> {
         let mut postings: Vec<(AccountId, i128)> = sums.into_iter().collect();
         postings.sort_by_key(|(account, _)| *account);
         let mut total = 0;

@@ -41,7 +41,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::Timestamp;
 
 /// How far an admitted event's sequence number may be ahead of its key's next one.
-pub const SEQUENCES_AHEAD_MAX: u64 = 64;
+pub(crate) const SEQUENCES_AHEAD_MAX: u64 = 64;
 
 /// A park's state and the log from which it is derived.
 #[derive(Debug, Clone)]

@@ -6,7 +6,7 @@ pub mod affiliates;
 pub mod bounds;
 pub mod delegation;
 pub mod halt;
-pub mod modes;
+pub(crate) mod modes;
 pub mod price_index;
 pub mod schedule;
 

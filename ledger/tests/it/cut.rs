@@ -490,7 +490,7 @@ fn saved_verification_round_trips_and_records_unchecked_entries() {
         (report.from, report.unchecked),
         (forgery.seal, forgery.seal)
     );
-    assert_eq!(history_status(&report), Status::NotChecked);
+    assert_eq!(history_status(report), Status::NotChecked);
     assert_eq!(kept(again), bytes);
 
     assert_eq!(

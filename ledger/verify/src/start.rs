@@ -28,7 +28,7 @@ use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_state::snapshot::Restoring;
 
 /// Bytes of each piece of the snapshot but the last, which may be shorter.
-pub const STATE_PIECE_BYTES: usize = 1 << 20;
+pub(crate) const STATE_PIECE_BYTES: usize = 1 << 20;
 /// What the start file holds: the seal that is the snapshot's last leaf, and the path from it to
 /// the root of the snapshot's tree.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -40,7 +40,7 @@ pub struct StartProof {
 }
 
 /// The path of a piece of the snapshot.
-pub fn state_path(piece: u64) -> String {
+pub(crate) fn state_path(piece: u64) -> String {
     format!("state/{piece:05}")
 }
 
@@ -391,7 +391,7 @@ pub fn read_state(source: &dyn Source) -> Result<Ledger, Reason> {
 ///
 /// # Errors
 /// A description of the missing or invalid tile.
-pub fn prove_last(
+pub(crate) fn prove_last(
     source: &dyn Source,
     checkpoint: &Checkpoint,
     seal: Vec<u8>,

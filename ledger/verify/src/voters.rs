@@ -127,7 +127,7 @@ pub fn accepts_nodes(policy: &Policy, origin: &str, verdict: &PolicyVerdict) -> 
 }
 
 /// The witnesses that a policy trusts, other than the park's own nodes.
-pub fn witnesses_of(policy: &Policy, origin: &str) -> Vec<VerifierKey> {
+pub(crate) fn witnesses_of(policy: &Policy, origin: &str) -> Vec<VerifierKey> {
     let of_park = format!("{origin}/node/");
     let keys = policy.witnesses().iter().map(|witness| &witness.key);
     let foreign = keys.filter(|key| !key.name().starts_with(&of_park));

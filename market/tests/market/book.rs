@@ -162,7 +162,7 @@ fn check_against_reference(self_trade: SelfTrade, orders_max: u32, actions: &[Ac
         }
     }
     let count = reference.orders(Side::Buy).count() + reference.orders(Side::Sell).count();
-    assert_eq!(book.len(), count);
+    assert_eq!((book.len(), book.is_empty()), (count, count == 0));
 }
 
 properties! {
@@ -457,7 +457,7 @@ fn the_remainder_of_an_immediate_order_is_cancelled() {
     let quantity = WattHours(5);
     let rest = Event::Cancelled { id, quantity };
     assert_eq!(submit(&mut book, order)[1..], [filled(1, 2, 40, 10), rest]);
-    assert_eq!(book.len(), 0);
+    assert!(book.is_empty());
 }
 
 #[test]

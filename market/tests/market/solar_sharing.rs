@@ -36,16 +36,19 @@ fn park(flows: &[(i64, i64, i64)]) -> Points<PointInput> {
 }
 
 fn rules() -> SolarRules {
-    let mut rules = SolarRules::default();
-    rules.is_active = true;
-    rules.certifies_untraded = true;
-    rules
+    SolarRules {
+        is_active: true,
+        certifies_untraded: true,
+        ..SolarRules::default()
+    }
 }
 
 fn settled(points: &Points<PointInput>, rules: SolarRules) -> Settlement {
     let terms = TERMS.with_export_price_cap(points.values().map(|it| it.terms.retail), false);
-    let mut limits = EstimateLimits::default();
-    limits.solar = rules;
+    let limits = EstimateLimits {
+        solar: rules,
+        ..EstimateLimits::default()
+    };
     settle_supplied(METERED, &terms, points, &[], &limits).unwrap()
 }
 

@@ -36,7 +36,7 @@ impl Author {
     }
 
     /// Advances the sequence number past this key's events in the outbox.
-    pub fn skip_waiting(&mut self, outbox: &Outbox) -> std::io::Result<()> {
+    pub(crate) fn skip_waiting(&mut self, outbox: &Outbox) -> std::io::Result<()> {
         let last = outbox.last_sequence(&self.key.public())?;
         last.into_iter().for_each(|last| self.skip_through(last));
         Ok(())

@@ -16,7 +16,7 @@ use wattle_market::interval::Timestamp;
 /// Park time runs this many times as fast as real time at most; a day takes nine seconds then.
 pub const SPEED_MAX: u32 = 10_000;
 /// How far a confirmed time may differ from the clock that it confirms.
-pub const CONFIRM_WITHIN_MS: u64 = 5 * 60_000;
+pub(crate) const CONFIRM_WITHIN_MS: u64 = 5 * 60_000;
 
 /// How park time follows from the wall clock: `base + (wall − wall_base) × speed`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -8,7 +8,7 @@ use wattle_formats::hex;
 use wattle_formats::receipt::{Promise, Receipt};
 
 /// The extension of receipt files.
-pub const ENDING: &str = "promise";
+pub(crate) const ENDING: &str = "promise";
 
 /// A folder of files `<key>-<sequence>.promise`, which is made once there is a receipt.
 #[derive(Debug, Clone)]

@@ -23,7 +23,7 @@ pub const TIME_HEADER: &str = "wattle-time";
 /// Header with the signature, in hexadecimal.
 pub const SIGNATURE_HEADER: &str = "wattle-signature";
 /// How far the time may be from the node's clock: ten minutes of real time, in milliseconds.
-pub const WINDOW_MS: u64 = 600_000;
+pub(crate) const WINDOW_MS: u64 = 600_000;
 
 /// A key for reading a park's private data.
 #[derive(Clone)]

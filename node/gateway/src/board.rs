@@ -78,7 +78,7 @@ pub struct ActiveProblem {
 
 /// All current problems.
 #[derive(Debug, Default)]
-pub struct ProblemBoard {
+pub(crate) struct ProblemBoard {
     troubles: Mutex<BTreeMap<Subject, ActiveProblem>>,
 }
 
@@ -96,7 +96,12 @@ impl ProblemBoard {
     }
 
     /// Records a subject's problem, or clears it if `found` is `Ok`.
-    pub fn put<E: fmt::Display>(&self, subject: Subject, now: Timestamp, found: Result<(), E>) {
+    pub(crate) fn put<E: fmt::Display>(
+        &self,
+        subject: Subject,
+        now: Timestamp,
+        found: Result<(), E>,
+    ) {
         let mut troubles = self.lock_problems();
         let Err(error) = found else {
             if troubles.remove(&subject).is_some() {
@@ -125,13 +130,13 @@ impl ProblemBoard {
     }
 
     /// All current problems.
-    pub fn all(&self) -> Vec<ActiveProblem> {
+    pub(crate) fn all(&self) -> Vec<ActiveProblem> {
         self.lock_problems().values().cloned().collect()
     }
 
     /// The messages of the problems that affect a meter or its device. An outage comes first, and
     /// replaces the problems that it can cause.
-    pub fn about(&self, meter: MeterId, device: &str) -> Vec<String> {
+    pub(crate) fn about(&self, meter: MeterId, device: &str) -> Vec<String> {
         let is_about = |subject: &Subject| match subject {
             Subject::Device(at) | Subject::Clock(at) | Subject::Power(at) => at == device,
             Subject::Register(of)

@@ -185,7 +185,7 @@ impl Config {
     ///
     /// # Errors
     /// If the file cannot be read.
-    pub fn passphrase(&self) -> Result<Option<String>, ConfigError> {
+    pub(crate) fn passphrase(&self) -> Result<Option<String>, ConfigError> {
         let Some(file) = &self.passphrase_file else {
             return Ok(None);
         };

@@ -8,7 +8,7 @@ use crate::clock::{Agreement, ParkClock, TOLERANCE_S};
 use crate::counter::ended;
 use crate::meter::ledger::View;
 use crate::meter::{Meter, MeterError, Registration, lock};
-pub use crate::nodes::Nodes;
+pub(crate) use crate::nodes::Nodes;
 use crate::notice::Notices;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -42,7 +42,7 @@ const REGISTRY_RETRY: Duration = Duration::from_secs(10);
 
 /// Handles all communication with the park.
 #[derive(Debug)]
-pub struct Uplink {
+pub(crate) struct Uplink {
     nodes: Nodes,
     client: Client,
     /// The learned addresses, and the directory that keeps them.
@@ -60,7 +60,7 @@ pub struct Uplink {
 
 /// Why readings have not been recorded yet.
 #[derive(Debug, thiserror::Error)]
-pub enum UplinkError {
+pub(crate) enum UplinkError {
     /// The park does not answer or refuses the request.
     #[error(transparent)]
     Client(#[from] ClientError),
@@ -95,7 +95,7 @@ pub enum UplinkError {
 
 /// A reading that the park rejected.
 #[derive(Debug, thiserror::Error)]
-pub struct RejectedReading {
+pub(crate) struct RejectedReading {
     reading: Reading,
     outcome: ItemOutcome,
 }
@@ -127,7 +127,7 @@ impl Uplink {
     ///
     /// # Errors
     /// If a node URL is invalid.
-    pub fn new(
+    pub(crate) fn new(
         nodes: Nodes,
         (outbox, clock): (Outbox, ClockSettings),
         meters: Vec<Arc<Mutex<Meter>>>,
@@ -179,7 +179,7 @@ impl Uplink {
     }
 
     /// Sends what can be sent now.
-    pub fn round(&mut self) {
+    pub(crate) fn round(&mut self) {
         let result = self.serve_all();
         let now = self.clock.now();
         let is_outage = result.is_err();

@@ -167,7 +167,6 @@ pub(crate) fn label(direction: Direction) -> String {
         Direction::Generation => tr!("device" => "generation"),
         Direction::Charge => tr!("device" => "charge"),
         Direction::Discharge => tr!("device" => "discharge"),
-        _ => tr!("device" => "total"),
     }
 }
 
@@ -179,6 +178,5 @@ pub(crate) fn name(direction: Direction) -> &'static str {
         Direction::Generation => "generation",
         Direction::Charge => "charge",
         Direction::Discharge => "discharge",
-        _ => "total",
     }
 }

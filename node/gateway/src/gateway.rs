@@ -244,7 +244,6 @@ impl Gateway {
                 profiles: profiles.clone(),
                 every: config.every(),
                 meters: config.meters.iter().map(meter).collect(),
-                clock: self.config.clock,
                 board: board.clone(),
                 shown,
                 bell: bell.clone(),

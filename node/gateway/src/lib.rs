@@ -41,12 +41,12 @@
 
 mod add;
 pub mod battery;
-pub mod board;
+pub(crate) mod board;
 mod clock;
 pub mod config;
 mod control;
 pub mod counter;
-pub mod desk;
+pub(crate) mod desk;
 mod device_output;
 mod files;
 pub mod gateway;
@@ -57,5 +57,5 @@ mod nodes;
 mod notice;
 mod power;
 pub mod program;
-pub mod reader;
+pub(crate) mod reader;
 mod registrar;

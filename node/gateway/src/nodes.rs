@@ -5,7 +5,7 @@ use wattle_formats::hash::Hash;
 
 /// The park's nodes, as a gateway reaches them.
 #[derive(Debug, Clone)]
-pub struct Nodes {
+pub(crate) struct Nodes {
     /// Their addresses; the first one that answers is asked.
     pub urls: Vec<String>,
     /// The trust settings for their TLS certificates.

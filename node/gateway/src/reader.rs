@@ -19,7 +19,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
-use wattle_client::clock::ClockSettings;
 use wattle_devices::{DeviceAddress, DeviceError, Direction, Profiles, Register, Snapshot};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::samples::is_daylight;
@@ -30,7 +29,7 @@ const CLOCK_OFF_MAX_S: i64 = 30;
 
 /// One device, and the meters whose registers it shows.
 #[derive(Debug)]
-pub struct Reader {
+pub(crate) struct Reader {
     /// The device address.
     pub address: DeviceAddress,
     /// The available profiles.
@@ -39,8 +38,6 @@ pub struct Reader {
     pub every: Duration,
     /// The meter for each of its energy registers.
     pub meters: Vec<(Direction, Arc<Mutex<Meter>>)>,
-    /// Park time.
-    pub clock: ClockSettings,
     /// Where problems are reported.
     pub board: Arc<ProblemBoard>,
     /// The device's latest response.
@@ -109,7 +106,7 @@ enum ReaderProblem {
 
 impl Reader {
     /// Reads this device alone, forever.
-    pub async fn run(self) {
+    pub(crate) async fn run(self) {
         match self.address.bus() {
             Some(_) => bus::run(vec![self]).await,
             None => subscription::run(self).await,

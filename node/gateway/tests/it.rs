@@ -34,9 +34,11 @@ use wattle_market::units::WattHours;
 
 /// A solar inverter with a total of 1,234.56 kWh and an output of 7.5 kW.
 fn roof() -> Snapshot {
-    let mut snapshot = Snapshot::default();
-    snapshot.identity = Identity::new("Huawei", "SUN2000-8KTL", "GR1");
-    snapshot.power_w = Some(-7_500);
+    let mut snapshot = Snapshot {
+        identity: Identity::new("Huawei", "SUN2000-8KTL", "GR1"),
+        power_w: Some(-7_500),
+        ..Snapshot::default()
+    };
     let total = Register::new(Direction::Generation, WattHours(1_234_560));
     snapshot.registers.push(total);
     snapshot

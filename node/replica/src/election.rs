@@ -11,7 +11,7 @@ use wattle_formats::registration::NodeId;
 ///
 /// The timeout varies with the node, term and role, so that candidates that split one vote are
 /// unlikely to split the next.
-pub fn timeout_ticks(
+pub(crate) fn timeout_ticks(
     seed: u64,
     election_ticks: usize,
     node: NodeId,

@@ -3,45 +3,45 @@
 use wattle_formats::limits::{BATCH_BYTES_MAX, DECODE_BYTES_MAX, EVENT_BYTES_MAX, LEAF_BYTES_MAX};
 
 /// A peer's message is at most this long; a longer one is refused before it is decoded.
-pub const PEER_MESSAGE_BYTES_MAX: usize = DECODE_BYTES_MAX;
+pub(crate) const PEER_MESSAGE_BYTES_MAX: usize = DECODE_BYTES_MAX;
 /// One append carries entries of at most this many stored bytes, or a single larger one; the rest
 /// follow in the next message.
-pub const APPEND_BYTES_MAX: u64 = 64 * 1024;
+pub(crate) const APPEND_BYTES_MAX: u64 = 64 * 1024;
 /// One append carries at most this many entries; the rest follow in the next message.
-pub const APPEND_ENTRIES_MAX: usize = 512;
+pub(crate) const APPEND_ENTRIES_MAX: usize = 512;
 /// The bytes that an entry needs besides its data: index, term and length.
-pub const ENTRY_OVERHEAD_BYTES: u64 = 24;
+pub(crate) const ENTRY_OVERHEAD_BYTES: u64 = 24;
 /// The most unacknowledged appends to one peer, after which the leader waits.
-pub const APPENDS_IN_FLIGHT_MAX: usize = 64;
+pub(crate) const APPENDS_IN_FLIGHT_MAX: usize = 64;
 /// The limit on uncommitted bytes, above which Raft drops a proposal and it is retried. Only one
 /// batch is in flight at a time, plus at most a new term's no-op entry.
-pub const UNCOMMITTED_BYTES_MAX: u64 = 1024 * 1024;
+pub(crate) const UNCOMMITTED_BYTES_MAX: u64 = 1024 * 1024;
 /// The most bytes of committed entries that Raft delivers at once.
-pub const COMMITTED_BYTES_PER_STEP_MAX: u64 = 1024 * 1024;
+pub(crate) const COMMITTED_BYTES_PER_STEP_MAX: u64 = 1024 * 1024;
 /// How far one message can raise this node's term, so that no peer can exhaust the term numbers.
 /// A message that is further ahead raises the term by this much, and is dropped.
 pub const TERM_LEAD_MAX: u64 = 1_000;
 /// Terms and indexes stay below this, so that adding to them cannot overflow.
-pub const NUMBER_MAX: u64 = 1 << 62;
+pub(crate) const NUMBER_MAX: u64 = 1 << 62;
 /// The most pending events. Further submissions are answered with `Busy`.
-pub const PENDING_EVENTS_MAX: usize = 4_096;
+pub(crate) const PENDING_EVENTS_MAX: usize = 4_096;
 /// The most bytes of pending events. Further submissions are answered with `Busy`.
-pub const PENDING_BYTES_MAX: usize = 16 * 1024 * 1024;
+pub(crate) const PENDING_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The most applied events whose receipts are retained until sealed. The oldest are evicted first.
-pub const KEPT_EVENTS_MAX: usize = 4_096;
+pub(crate) const KEPT_EVENTS_MAX: usize = 4_096;
 /// The most bytes of applied events retained with their receipts. The oldest are evicted first.
-pub const KEPT_BYTES_MAX: usize = 16 * 1024 * 1024;
+pub(crate) const KEPT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Clients that wait for one event; a further one is answered with `Busy`.
-pub const CLIENTS_PER_EVENT_MAX: usize = 16;
+pub(crate) const CLIENTS_PER_EVENT_MAX: usize = 16;
 /// The most events in the leader's queue. Further ones are dropped, and the node that accepted them
 /// resends them.
-pub const QUEUE_EVENTS_MAX: usize = 8_192;
+pub(crate) const QUEUE_EVENTS_MAX: usize = 8_192;
 /// The most bytes in the leader's queue. Further events are dropped and later resent.
 pub const QUEUE_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// Events in one forwarded message.
-pub const FORWARD_EVENTS_MAX: usize = 256;
+pub(crate) const FORWARD_EVENTS_MAX: usize = 256;
 /// The most bytes of events in one forwarded message. The rest follow in the next.
-pub const FORWARD_BYTES_MAX: usize = 64 * 1024;
+pub(crate) const FORWARD_BYTES_MAX: usize = 64 * 1024;
 /// The most bytes of leaves in one catch-up piece, unless it holds a single larger leaf. The peer
 /// then requests the next piece.
 pub const PIECE_BYTES_MAX: usize = 64 * 1024;
@@ -49,26 +49,26 @@ pub const PIECE_BYTES_MAX: usize = 64 * 1024;
 pub const PIECE_LEAVES_MAX: usize = 256;
 /// The most bytes of one batch's leaves buffered during catch-up, above which the node stops. This
 /// is far more than the largest park produces.
-pub const CATCH_UP_BATCH_BYTES_MAX: usize = 1024 * 1024 * 1024;
+pub(crate) const CATCH_UP_BATCH_BYTES_MAX: usize = 1024 * 1024 * 1024;
 /// Learners that a manifest may name; one with more is refused.
-pub const LEARNERS_MAX: usize = 256;
+pub(crate) const LEARNERS_MAX: usize = 256;
 /// Hashes of a consistency proof: fewer than twice the levels of the tallest tree.
-pub const PROOF_HASHES_MAX: usize = 80;
+pub(crate) const PROOF_HASHES_MAX: usize = 80;
 /// The most bytes resent in one round. The next round continues where it stopped.
-pub const RESEND_BYTES_MAX: usize = 512 * 1024;
+pub(crate) const RESEND_BYTES_MAX: usize = 512 * 1024;
 /// The most introduced nodes that are not yet in this node's ledger. Further ones are not admitted.
-pub const STRANGERS_MAX: usize = 8;
+pub(crate) const STRANGERS_MAX: usize = 8;
 /// Checkpoints whose cosignatures are kept; older ones are forgotten.
 pub const SEALS_KEPT_MAX: usize = 64;
 /// The most cosignatures kept per peer for sizes that this node has not reached. The smallest size
 /// is evicted first.
-pub const EARLY_PER_PEER_MAX: usize = 8;
+pub(crate) const EARLY_PER_PEER_MAX: usize = 8;
 /// The most cosignatures of conflicting roots kept as evidence. Further ones only raise an alarm.
-pub const EVIDENCE_MAX: usize = 64;
+pub(crate) const EVIDENCE_MAX: usize = 64;
 /// A batch that is overdue by more than this ends an outage.
-pub const OUTAGE_MIN_MS: u64 = 5 * 60_000;
+pub(crate) const OUTAGE_MIN_MS: u64 = 5 * 60_000;
 /// No month closes for this long after an outage, unless an operator confirms the time.
-pub const MONTH_HOLD_MS: u64 = 24 * 3_600_000;
+pub(crate) const MONTH_HOLD_MS: u64 = 24 * 3_600_000;
 /// After a longer outage, ledger time stands still until an operator confirms the time.
 pub const GAP_MAX_MS: u64 = 3 * 24 * 3_600_000;
 

@@ -162,7 +162,7 @@ impl PeerMessage {
     }
 
     /// Parses an edition announcement. Returns `None` for any other introduction.
-    pub fn announced_edition(introduction: &[u8]) -> Option<u32> {
+    pub(crate) fn announced_edition(introduction: &[u8]) -> Option<u32> {
         let number = introduction.strip_prefix(EDITION_DOMAIN)?;
         Some(u32::from_le_bytes(number.try_into().ok()?))
     }
@@ -227,13 +227,13 @@ impl RaftKind {
     }
 
     /// Whether only leaders and candidates, which must be voters, send this kind.
-    pub fn is_from_voter(self) -> bool {
+    pub(crate) fn is_from_voter(self) -> bool {
         let asks_for_votes = matches!(self, RaftKind::RequestVote | RaftKind::RequestPreVote);
         asks_for_votes || self.is_from_leader()
     }
 
     /// Whether only a leader sends it.
-    pub fn is_from_leader(self) -> bool {
+    pub(crate) fn is_from_leader(self) -> bool {
         matches!(self, RaftKind::Append | RaftKind::Heartbeat)
     }
 }
@@ -246,7 +246,7 @@ impl RaftMessage {
     ///
     /// # Panics
     /// If the message is of a type that replicas never send, which indicates a bug.
-    pub fn from_raft(message: eraftpb::Message) -> RaftMessage {
+    pub(crate) fn from_raft(message: eraftpb::Message) -> RaftMessage {
         let kind = RaftKind::from_raft(message.get_msg_type())
             .expect("no transfer, read request or proposal to a leader is ever started here");
         let mut bytes = 0;

@@ -30,10 +30,10 @@ static STARTED: std::sync::LazyLock<Instant> = std::sync::LazyLock::new(Instant:
 
 pub(super) fn status(api: &Api) -> BackupStatus {
     let age = age_of(&api.data_dir.join(MARK));
-    let mut status = BackupStatus::default();
-    status.age_s = age.map(|age| age.as_secs());
-    status.is_overdue = STARTED.elapsed() > OVERDUE && age.is_none_or(|age| age > OVERDUE);
-    status
+    BackupStatus {
+        age_s: age.map(|age| age.as_secs()),
+        is_overdue: STARTED.elapsed() > OVERDUE && age.is_none_or(|age| age > OVERDUE),
+    }
 }
 
 /// `GET /v1/backup`.

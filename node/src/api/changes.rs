@@ -29,8 +29,10 @@ pub(super) async fn changes(
     let names = ["participant", "min_entries", "own_tariffs"];
     let parameters = Parameters::parse(query.as_deref(), &names)?;
     if parameters.optional("own_tariffs")? == Some(true) {
-        let mut report = ChangeReport::default();
-        report.own_tariffs = Some(own_tariffs(&api).await?);
+        let report = ChangeReport {
+            own_tariffs: Some(own_tariffs(&api).await?),
+            ..ChangeReport::default()
+        };
         return Ok(Json(report));
     }
 
@@ -57,8 +59,10 @@ pub(super) async fn current(
         Some(Arc::default())
     };
     let Some(drafts) = drafts else {
-        let mut report = ChangeReport::default();
-        report.pending = true;
+        let report = ChangeReport {
+            pending: true,
+            ..ChangeReport::default()
+        };
         return Ok(report);
     };
     report(api, payee, drafts).await

@@ -25,9 +25,10 @@ pub(super) async fn disputes(
 ) -> Result<Json<Disputes>, Failure> {
     let parameters = Parameters::parse(query.as_deref(), &["participant"])?;
     let only = scope(&parameters, reader)?;
-    let mut all = Disputes::default();
-    all.log = api.ask(extent).await?;
-    all.disputes = threads(&api, only).await?;
+    let all = Disputes {
+        log: api.ask(extent).await?,
+        disputes: threads(&api, only).await?,
+    };
     Ok(Json(all))
 }
 

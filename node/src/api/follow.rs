@@ -103,10 +103,12 @@ async fn page(
         )
     };
     api.read(find, move |(size, extent, ledger, registry), log| {
-        let mut page = LogPage::default();
-        page.next = size.clamp(from, from.saturating_add(LINES_MAX));
-        page.restores = ledger.state().registry.recovery().restores().count() as u64;
-        page.log = extent;
+        let mut page = LogPage {
+            next: size.clamp(from, from.saturating_add(LINES_MAX)),
+            restores: ledger.state().registry.recovery().restores().count() as u64,
+            log: extent,
+            ..LogPage::default()
+        };
         if page.next == from {
             return Ok(page);
         }

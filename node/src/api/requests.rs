@@ -21,9 +21,10 @@ pub(super) async fn requests(
     reader: Reader,
 ) -> Result<Json<Requests>, Failure> {
     reader.check_office()?;
-    let mut all = Requests::default();
-    all.log = api.ask(extent).await?;
-    all.requests = waiting(&api).await?;
+    let all = Requests {
+        log: api.ask(extent).await?,
+        requests: waiting(&api).await?,
+    };
     Ok(Json(all))
 }
 

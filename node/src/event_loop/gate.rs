@@ -140,7 +140,7 @@ pub enum SubmitError {
 }
 
 /// The loop's end of the queue.
-pub struct Receiver {
+pub(crate) struct Receiver {
     queue: mpsc::Receiver<QueuedMessage>,
     stale_since: watch::Sender<Option<Timestamp>>,
     /// The value of [`Handle::restored`].
@@ -149,7 +149,7 @@ pub struct Receiver {
 
 impl Receiver {
     /// A queue with its two ends.
-    pub fn open() -> (Handle, Receiver) {
+    pub(crate) fn open() -> (Handle, Receiver) {
         let places = PEER_CAPACITY + SUBMIT_CAPACITY + QUERY_CAPACITY + OTHER_CAPACITY;
         let (queue, receiver) = mpsc::sync_channel(places);
         let semaphore = |places| Arc::new(Semaphore::new(places));
@@ -198,24 +198,24 @@ impl Receiver {
 
 impl Handle {
     /// The sequence of the ledger's last restore, or 0.
-    pub fn restored(&self) -> u64 {
+    pub(crate) fn restored(&self) -> u64 {
         *self.restored.borrow()
     }
 
     /// The park time of the node's last entry, while the majority may have newer ones.
-    pub fn stale_since(&self) -> Option<Timestamp> {
+    pub(crate) fn stale_since(&self) -> Option<Timestamp> {
         *self.stale_since.borrow()
     }
 
     /// Queues a peer's message, or drops it if the queue is full.
-    pub fn peer_message(&self, from: NodeId, bytes: Vec<u8>) {
+    pub(crate) fn peer_message(&self, from: NodeId, bytes: Vec<u8>) {
         if let Ok(place) = Arc::clone(&self.peers).try_acquire_owned() {
             let _ = self.put(Message::Peer { from, bytes }, place);
         }
     }
 
     /// Queues an unknown peer's first message, or drops it if the queue is full.
-    pub fn stranger(&self, key: PublicKey, bytes: Vec<u8>) {
+    pub(crate) fn stranger(&self, key: PublicKey, bytes: Vec<u8>) {
         if let Ok(place) = Arc::clone(&self.others).try_acquire_owned() {
             let _ = self.put(Message::Stranger { key, bytes }, place);
         }
@@ -223,7 +223,7 @@ impl Handle {
 
     /// Reports a broken connection. Dropped if the queue is full, since many such reports are then
     /// waiting.
-    pub fn unreachable(&self, peer: NodeId) {
+    pub(crate) fn unreachable(&self, peer: NodeId) {
         if let Ok(place) = Arc::clone(&self.others).try_acquire_owned() {
             let _ = self.put(Message::Unreachable(peer), place);
         }

@@ -21,7 +21,7 @@ impl EvidenceStore {
     ///
     /// # Errors
     /// If the history cannot be read.
-    pub fn of_finding(
+    pub(crate) fn of_finding(
         &self,
         finding: Finding,
         ledger: &Ledger,

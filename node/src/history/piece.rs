@@ -18,7 +18,7 @@ impl History {
     ///
     /// # Panics
     /// If the history has not that many leaves: the replica asks only for what was appended.
-    pub fn piece(&self, first: u64, size: u64) -> Result<Piece, HistoryError> {
+    pub(crate) fn piece(&self, first: u64, size: u64) -> Result<Piece, HistoryError> {
         assert!(
             first < size && size <= self.size(),
             "only leaves that were appended are sent"

@@ -16,7 +16,7 @@ impl History {
     ///
     /// # Panics
     /// If `from` is not the first leaf of a bundle.
-    pub fn read_again<E: From<HistoryError>>(
+    pub(crate) fn read_again<E: From<HistoryError>>(
         &self,
         from: u64,
         mut take: impl FnMut(u64, &[Vec<u8>]) -> Result<(), E>,
@@ -58,7 +58,7 @@ impl History {
     ///
     /// # Errors
     /// [`HistoryError::File`] and [`HistoryError::Damaged`].
-    pub fn seal_before(&self, before: u64) -> Result<u64, HistoryError> {
+    pub(crate) fn seal_before(&self, before: u64) -> Result<u64, HistoryError> {
         let width = u64::from(TILE_WIDTH);
         let mut tiles = bound(&self.folder, self.size(), self.open_files());
         let mut has_header = false;
@@ -85,7 +85,7 @@ impl History {
     }
 
     /// The full files as they are now.
-    pub fn full_files(&self) -> FullFiles {
+    pub(crate) fn full_files(&self) -> FullFiles {
         let folder = self.folder.clone();
         let read = move |path: &TilePath| read(&folder, path);
         FullFiles {
@@ -123,7 +123,7 @@ impl History {
 }
 
 /// The history's full files at one point in time, for checking in the background.
-pub struct FullFiles {
+pub(crate) struct FullFiles {
     pub(super) folder: PathBuf,
     pub(super) size: u64,
     pub(super) root: Hash,
@@ -150,7 +150,7 @@ impl<F: FnMut(&TilePath) -> Result<Option<Vec<u8>>, HistoryError>> Bundles for B
 
 impl FullFiles {
     /// How many full bundles there are.
-    pub fn bundles(&self) -> u64 {
+    pub(crate) fn bundles(&self) -> u64 {
         self.tiles.count()
     }
 
@@ -168,7 +168,7 @@ impl FullFiles {
     ///
     /// # Panics
     /// If there is no such bundle.
-    pub fn check(&mut self, index: u64) -> Result<(), HistoryError> {
+    pub(crate) fn check(&mut self, index: u64) -> Result<(), HistoryError> {
         self.tiles
             .check(index)
             .map_err(|error| damaged(&self.folder, error))

@@ -255,8 +255,10 @@ mod tests {
         let (own, mut content) = history(&data.path().join("history"));
         let backup = data.path().join("backup");
         let path = bundle_path(0).unwrap();
-        let mut report = wattle_client::api::BackupReport::default();
-        report.destination = backup.display().to_string();
+        let report = wattle_client::api::BackupReport {
+            destination: backup.display().to_string(),
+            ..wattle_client::api::BackupReport::default()
+        };
         folder::write_whole(
             &data.path().join("backup-reports/service"),
             &serde_json::to_vec(&report).unwrap(),

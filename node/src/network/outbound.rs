@@ -97,7 +97,7 @@ impl Outbound {
     }
 
     /// Sets what removed nodes are told when they connect.
-    pub fn set_dismissals(&self, dismissals: Vec<(PublicKey, Vec<u8>)>) {
+    pub(crate) fn set_dismissals(&self, dismissals: Vec<(PublicKey, Vec<u8>)>) {
         *self
             .dismissals
             .lock()
@@ -180,7 +180,7 @@ impl Outbound {
     }
 
     /// Peers that are connected.
-    pub fn connected(&self) -> Vec<NodeId> {
+    pub(crate) fn connected(&self) -> Vec<NodeId> {
         let queues = self.lock();
         queues
             .iter()
@@ -190,7 +190,7 @@ impl Outbound {
     }
 
     /// Peers that are not connected, each with the likely cause once a dial has failed.
-    pub fn unreached(&self) -> Vec<(NodeId, Option<Cause>)> {
+    pub(crate) fn unreached(&self) -> Vec<(NodeId, Option<Cause>)> {
         let queues = self.lock();
         let missing = queues.iter().filter(|(_, queue)| !queue.connected);
         missing

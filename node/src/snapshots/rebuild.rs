@@ -21,7 +21,7 @@ use wattle_state::ledger::{Ledger, OwnHead, begins_batch};
 ///
 /// # Errors
 /// If a history file is missing or damaged, or the position belongs to another log.
-pub fn rebuild(
+pub(crate) fn rebuild(
     position: &SnapshotPosition,
     history: &HistoryReader,
     genesis: &Genesis,

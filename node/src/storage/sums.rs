@@ -131,7 +131,7 @@ fn mark(folder: &Path) -> PathBuf {
 
 /// Keeps a panic in a sled thread from ending the node. The hook parks that thread forever, so
 /// that neither sled's destructors nor an abort follow.
-pub fn contain_sled_panics() {
+pub(crate) fn contain_sled_panics() {
     let usual = panic::take_hook();
     panic::set_hook(Box::new(move |panic| {
         usual(panic);

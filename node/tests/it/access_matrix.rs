@@ -377,8 +377,10 @@ fn payment_code_counts_only_from_the_registrars_key() {
         (&fixture.park.registrar, "wxp://landlord"),
         (&fixture.park.treasurer, "wxp://other"),
     ] {
-        let mut options = PaymentOptions::default();
-        options.code = code.to_owned();
+        let options = PaymentOptions {
+            code: code.to_owned(),
+            ..PaymentOptions::default()
+        };
         fixture.submit(signer, options.action());
 
         let registry = fixture.node.client().registry().unwrap();

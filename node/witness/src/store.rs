@@ -12,7 +12,7 @@ use wattle_client::durable;
 /// The maximum size of a stored note, which has only signatures by a policy's keys.
 const NOTE_BYTES_MAX: u64 = 128 * 1024;
 /// The most pairs of conflicting notes kept for each log. Further ones would prove nothing more.
-pub const CONTRADICTIONS_MAX: usize = 16;
+pub(crate) const CONTRADICTIONS_MAX: usize = 16;
 
 /// Why the store cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -105,7 +105,7 @@ impl Store {
     ///
     /// # Errors
     /// [`StoreError::File`].
-    pub fn keep_contradiction(
+    pub(crate) fn keep_contradiction(
         &self,
         log: &str,
         name: &str,
@@ -136,7 +136,12 @@ impl Store {
     ///
     /// # Errors
     /// [`StoreError::File`].
-    pub fn keep_discarded(&self, log: &str, name: &str, note: &str) -> Result<PathBuf, StoreError> {
+    pub(crate) fn keep_discarded(
+        &self,
+        log: &str,
+        name: &str,
+        note: &str,
+    ) -> Result<PathBuf, StoreError> {
         let path = self.folder.join(log).join(format!("discarded-{name}"));
         match durable::replace(&path, note.as_bytes()) {
             Ok(()) => Ok(path),

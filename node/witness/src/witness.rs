@@ -18,7 +18,7 @@ use crate::pace::Pace;
 use crate::store::{Store, StoreError};
 
 /// The most logs that one witness accepts.
-pub const LOGS_MAX: usize = 256;
+pub(crate) const LOGS_MAX: usize = 256;
 /// The rate per second and burst size for all logs together. Further requests get status 429.
 const GLOBAL_RATE_LIMIT: (u32, u32) = (100, 200);
 /// The rate per second and burst size for one log.

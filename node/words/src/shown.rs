@@ -80,7 +80,7 @@ pub fn detailed(nano: i128) -> String {
 }
 
 /// All nine decimals, for a discrepancy that rounding could hide.
-pub fn exact_yuan(nano: i128) -> String {
+pub(crate) fn exact_yuan(nano: i128) -> String {
     decimal(nano, 1_000_000_000, 9)
 }
 

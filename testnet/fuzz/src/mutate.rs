@@ -60,7 +60,7 @@ impl Mutator {
     }
 
     /// Overwrites a random position with a boundary value.
-    pub fn put_edge(&mut self, bytes: &mut [u8]) {
+    pub(crate) fn put_edge(&mut self, bytes: &mut [u8]) {
         let at = self.below(bytes.len());
         self.put_edge_at(bytes, at);
     }

@@ -273,7 +273,7 @@ pub fn follow(ledger: Ledger, bytes: &[u8]) {
 
 /// Applies actions to the populated park, each after its delay in minutes, and then runs for nine
 /// more days. Returns the ledger before each advance of time, and at the end.
-pub fn run_actions(life: &[(u64, u8, Action)]) -> Vec<Ledger> {
+pub(crate) fn run_actions(life: &[(u64, u8, Action)]) -> Vec<Ledger> {
     let mut running = Running::populated_park().clone();
     let mut ledgers = Vec::new();
     for (minutes, seed, action) in life {

@@ -2,14 +2,14 @@
 //!
 //! Checkers treat replicas as black boxes, and see only their outputs and reported state.
 
-pub mod acknowledgements;
-pub mod checkpoints;
-pub mod editions;
-pub mod invoices;
-pub mod leaders;
-pub mod log;
-pub mod members;
-pub mod money;
-pub mod promises;
-pub mod roots;
-pub mod sequences;
+pub(crate) mod acknowledgements;
+pub(crate) mod checkpoints;
+pub(crate) mod editions;
+pub(crate) mod invoices;
+pub(crate) mod leaders;
+pub(crate) mod log;
+pub(crate) mod members;
+pub(crate) mod money;
+pub(crate) mod promises;
+pub(crate) mod roots;
+pub(crate) mod sequences;

@@ -14,7 +14,7 @@ pub struct Disk {
 
 impl Disk {
     /// Performs a write; a planted mistake makes it incomplete.
-    pub fn persist(&mut self, mut write: WriteBatch, bug: Option<InjectedBug>) {
+    pub(crate) fn persist(&mut self, mut write: WriteBatch, bug: Option<InjectedBug>) {
         for held_back in std::mem::take(&mut self.held_back) {
             self.store(held_back);
         }
@@ -36,7 +36,7 @@ impl Disk {
     }
 
     /// Stores a durable snapshot, and keeps the previous one as a fallback.
-    pub fn keep_snapshot(&mut self, mut snapshot: Box<Snapshot>, bug: Option<InjectedBug>) {
+    pub(crate) fn keep_snapshot(&mut self, mut snapshot: Box<Snapshot>, bug: Option<InjectedBug>) {
         if bug == Some(InjectedBug::SnapshotOfOtherTerm) {
             snapshot.head.entry.term = self.durable.hard_state.term;
         }
@@ -45,7 +45,7 @@ impl Disk {
 
     /// Makes the newest snapshot unreadable, provided that the previous one connects to the stored
     /// entries.
-    pub fn lose_snapshot(&mut self) {
+    pub(crate) fn lose_snapshot(&mut self) {
         let start = self.durable.start.index;
         if let Some(older) = self.older.take_if(|older| older.head.entry.index >= start) {
             self.durable.snapshot = Some(older);
@@ -59,13 +59,13 @@ impl Disk {
     }
 
     /// What is there after a crash.
-    pub fn after_crash(&mut self) -> Durable {
+    pub(crate) fn after_crash(&mut self) -> Durable {
         self.held_back.clear();
         self.durable.clone()
     }
 
     /// What is durable.
-    pub fn durable(&self) -> &Durable {
+    pub(crate) fn durable(&self) -> &Durable {
         &self.durable
     }
 }

@@ -37,7 +37,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod args;
-pub mod checkers;
+pub(crate) mod checkers;
 pub mod coverage;
 pub mod digest;
 pub mod disk;
@@ -47,7 +47,7 @@ pub mod network;
 pub mod options;
 pub mod park;
 pub mod random;
-pub mod recall;
+pub(crate) mod recall;
 pub mod rules;
 pub mod simulation;
 mod thin_link;

@@ -146,7 +146,7 @@ impl Network {
     }
 
     /// Draws another partition, or none.
-    pub fn change_partition(&mut self) {
+    pub(crate) fn change_partition(&mut self) {
         self.cut.clear();
         if self.nodes.len() < 2 {
             return;
@@ -190,7 +190,7 @@ impl Network {
     }
 
     /// Ends all faults.
-    pub fn heal(&mut self) {
+    pub(crate) fn heal(&mut self) {
         self.cut.clear();
         self.is_healed = true;
     }

@@ -106,13 +106,13 @@ pub struct Options {
 }
 
 /// Real time between two ticks of a node.
-pub const TICK_MS: u64 = 100;
+pub(crate) const TICK_MS: u64 = 100;
 /// A node campaigns after this many ticks without a leader.
-pub const ELECTION_TICKS: usize = 10;
+pub(crate) const ELECTION_TICKS: usize = 10;
 /// The deadline for recording a promised event, in park time.
-pub const PROMISE_MS: u64 = 60_000;
+pub(crate) const PROMISE_MS: u64 = 60_000;
 /// Ticks between a leader's heartbeats.
-pub const HEARTBEAT_TICKS: usize = 2;
+pub(crate) const HEARTBEAT_TICKS: usize = 2;
 
 impl Options {
     /// The options for a seed, with optional overrides of `nodes` and `ticks`.
@@ -218,7 +218,7 @@ impl Options {
 
     /// How far ahead a leader's batch time may be, in milliseconds of park time: more than two
     /// clocks within their bounds can differ, and far less than the one bad clock does.
-    pub fn clock_ahead_max_ms(&self) -> u64 {
+    pub(crate) fn clock_ahead_max_ms(&self) -> u64 {
         (2 * self.clock_off_most_ms + 100) * self.acceleration
     }
 }

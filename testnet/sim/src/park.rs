@@ -16,9 +16,9 @@ use wattle_market::units::WattHours;
 use wattle_replica::config::NodeKeys;
 
 /// The first interval of [`Park::found`], in January 2027. Runs draw their own in that year.
-pub const FIRST_INTERVAL: DeliveryInterval = DeliveryInterval(2_000_000);
+pub(crate) const FIRST_INTERVAL: DeliveryInterval = DeliveryInterval(2_000_000);
 /// Participants, each with a point.
-pub const PARTICIPANTS: u32 = 3;
+pub(crate) const PARTICIPANTS: u32 = 3;
 /// Nodes that may be registered after the founding.
 const SPARE_NODES: u64 = 2;
 pub(crate) const RATED_W: u32 = 400_000;

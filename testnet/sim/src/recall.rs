@@ -13,7 +13,7 @@ type CacheKey = (Signature, PublicKey, Vec<u8>);
 
 /// The cached results.
 #[derive(Debug, Default)]
-pub struct CachedVerifications {
+pub(crate) struct CachedVerifications {
     verdicts: Mutex<HashMap<CacheKey, Result<(), SignatureError>>>,
 }
 

@@ -48,7 +48,7 @@ use wattle_replica::snapshot::{FrozenLedger, Manifest, Snapshot};
 use wattle_replica::time::Outages;
 
 /// The ticks within which the park must converge after all faults end.
-pub const LIVENESS_TICKS: u64 = 900;
+pub(crate) const LIVENESS_TICKS: u64 = 900;
 /// Ticks after the end of all faults within which promises must be kept without clients' help.
 const PROMISE_TICKS: u64 = 500;
 /// Ticks after the end of faults at which one more event is signed.

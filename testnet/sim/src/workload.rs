@@ -145,17 +145,17 @@ impl Workload {
     }
 
     /// Schedules the registrar's membership changes, each with its earliest time.
-    pub fn schedule_membership_changes(&mut self, actions: VecDeque<(u64, Action)>) {
+    pub(crate) fn schedule_membership_changes(&mut self, actions: VecDeque<(u64, Action)>) {
         self.of_nodes = actions;
     }
 
     /// Whether all membership changes have been signed.
-    pub fn has_signed_membership_changes(&self) -> bool {
+    pub(crate) fn has_signed_membership_changes(&self) -> bool {
         self.of_nodes.is_empty()
     }
 
     /// Nodes whose registration was signed since the last call.
-    pub fn take_registered(&mut self) -> Vec<(NodeId, Vec<u8>)> {
+    pub(crate) fn take_registered(&mut self) -> Vec<(NodeId, Vec<u8>)> {
         std::mem::take(&mut self.registered)
     }
 
@@ -191,7 +191,7 @@ impl Workload {
     }
 
     /// One more event, to see that the park still works: a deposit.
-    pub fn sign_last(&mut self, park_time: Timestamp) -> Hash {
+    pub(crate) fn sign_last(&mut self, park_time: Timestamp) -> Hash {
         let draft = Draft {
             place: TREASURER,
             action: self.deposit(),
@@ -201,7 +201,7 @@ impl Workload {
     }
 
     /// An invalid event, with the rejection that a node must respond with.
-    pub fn invalid_event(&mut self) -> (Submission, Rejection) {
+    pub(crate) fn invalid_event(&mut self) -> (Submission, Rejection) {
         let key = self.park.tenants[0].clone();
         let body = self.body(
             &key,
@@ -233,7 +233,7 @@ impl Workload {
     ///
     /// # Errors
     /// If an honest author should never get this response.
-    pub fn on_answer(
+    pub(crate) fn on_answer(
         &mut self,
         client: ClientId,
         response: &Response,
@@ -288,7 +288,7 @@ impl Workload {
     }
 
     /// A submission that reached no node.
-    pub fn on_unreachable(&mut self, client: ClientId, real_ms: u64) {
+    pub(crate) fn on_unreachable(&mut self, client: ClientId, real_ms: u64) {
         let Some((place, hash)) = self.clients.remove(&client) else {
             return;
         };
@@ -298,18 +298,18 @@ impl Workload {
     }
 
     /// Ends setup and random events. Membership changes and overdue spot prices are still signed.
-    pub fn stop_signing(&mut self) {
+    pub(crate) fn stop_signing(&mut self) {
         self.budget = 0;
         self.is_signing = false;
     }
 
     /// Makes clients resend even events that a node has promised.
-    pub fn stop_trusting(&mut self) {
+    pub(crate) fn stop_trusting(&mut self) {
         self.clients_trust = false;
     }
 
     /// Events without an outcome.
-    pub fn open_len(&self) -> usize {
+    pub(crate) fn open_len(&self) -> usize {
         self.authors.iter().map(|author| author.open.len()).sum()
     }
 

@@ -15,7 +15,11 @@ use wattle_verify::directory::Directory;
 ///
 /// # Errors
 /// If the two differ, or one cannot be read.
-pub fn compare(client: &Client, export: &Path, utc_offset_minutes: i16) -> anyhow::Result<()> {
+pub(crate) fn compare(
+    client: &Client,
+    export: &Path,
+    utc_offset_minutes: i16,
+) -> anyhow::Result<()> {
     let ever = (DeliveryInterval(0), DeliveryInterval(u64::MAX));
     let trace = GreenTrace::read(&Directory::new(export), ever)?;
     let Some((first, last)) = trace.range else {

@@ -36,12 +36,12 @@ use wattle_files::{FileDays, FileError, Flag, Placement, ReadOptions, Reason, Se
 use crate::harness::profile::ParkProfile;
 use crate::harness::strategy::Strategy;
 
-pub mod gaps;
+pub(crate) mod gaps;
 mod meters;
 mod numbering;
 
 /// The most days that a file may cover.
-pub const DAYS_MAX: usize = 400;
+pub(crate) const DAYS_MAX: usize = 400;
 
 /// Why a data file cannot be used.
 #[derive(Debug, Error)]
@@ -128,7 +128,7 @@ impl Imported {
 ///
 /// # Errors
 /// [`ImportError`], whose text names the line and the reason where one line is at fault.
-pub fn read_file(
+pub(crate) fn read_file(
     path: &Path,
     days: Option<u64>,
     options: &ReadOptions,

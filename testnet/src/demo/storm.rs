@@ -42,7 +42,7 @@ const CHARGE_EFFICIENCY: f64 = 0.9;
 
 /// A critical load, and how long it was supplied.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SuppliedLoad {
+pub(crate) struct SuppliedLoad {
     /// The tenant's name.
     pub name: &'static str,
     /// Its demand during the outage.
@@ -55,7 +55,7 @@ pub struct SuppliedLoad {
 
 /// The storm's profile, and the results for the critical loads.
 #[derive(Debug, Clone)]
-pub struct Storm {
+pub(crate) struct Storm {
     /// The park with the agent.
     pub profile: ParkProfile,
     /// The critical loads, in order of priority.
@@ -81,7 +81,7 @@ impl Storm {
     ///
     /// # Errors
     /// If the agent cannot make a plan.
-    pub fn new() -> Result<Storm, Box<dyn std::error::Error>> {
+    pub(crate) fn new() -> Result<Storm, Box<dyn std::error::Error>> {
         let year = Year::bundled();
         let begin = (usize::try_from(FIRST_DAY.day_of_year())? - 1) * 96;
         let mut behind: Vec<TenantSeries> = TENANTS
@@ -109,7 +109,7 @@ impl Storm {
 
     /// A table of how long each critical load was supplied.
     #[must_use]
-    pub fn render(&self) -> String {
+    pub(crate) fn render(&self) -> String {
         let hours = |minutes: u64| format!("{}:{:02}", minutes / 60, minutes % 60);
         let away = hours(OUTAGE_INTERVALS.len() as u64 * 15);
         let mut table = Table::new(&[

@@ -52,7 +52,7 @@ pub struct Battery {
 
 /// What a battery's two meters measure in one interval. At least one of the two is zero.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Dispatched {
+pub(crate) struct Dispatched {
     /// Into the battery.
     pub charge: WattHours,
     /// Out of it.
@@ -61,7 +61,7 @@ pub struct Dispatched {
 
 /// A battery and its state of charge.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Dispatch {
+pub(crate) struct Dispatch {
     battery: Battery,
     held: WattHours,
 }
@@ -72,7 +72,7 @@ impl Dispatch {
     /// # Panics
     /// If the battery's parameters are invalid, which is a programming error.
     #[must_use]
-    pub fn new(battery: Battery) -> Self {
+    pub(crate) fn new(battery: Battery) -> Self {
         assert!(battery.power_watts > 0, "a battery has a power");
         assert!(battery.capacity.0 > 0, "a battery has a capacity");
         assert!(
@@ -95,12 +95,12 @@ impl Dispatch {
 
     /// The stored energy.
     #[must_use]
-    pub fn held(&self) -> WattHours {
+    pub(crate) fn held(&self) -> WattHours {
         self.held
     }
 
     /// Applies the rule to the next interval and updates the stored energy.
-    pub fn step(
+    pub(crate) fn step(
         &mut self,
         interval: DeliveryInterval,
         generation: WattHours,

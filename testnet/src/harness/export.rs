@@ -14,7 +14,7 @@ use wattle_state::ledger::begins_batch;
 
 /// A folder with `checkpoint` and `tile/`, opened for reading.
 #[derive(Debug)]
-pub struct Export {
+pub(crate) struct Export {
     folder: PathBuf,
     checkpoint: Checkpoint,
     genesis: Genesis,
@@ -25,7 +25,7 @@ impl Export {
     ///
     /// # Errors
     /// If checkpoint or genesis cannot be read.
-    pub fn open(folder: &Path) -> anyhow::Result<Self> {
+    pub(crate) fn open(folder: &Path) -> anyhow::Result<Self> {
         let path = folder.join("checkpoint");
         let note = fs::read_to_string(&path).with_context(|| {
             format!(
@@ -47,15 +47,9 @@ impl Export {
         })
     }
 
-    /// Size and root.
-    #[must_use]
-    pub fn checkpoint(&self) -> &Checkpoint {
-        &self.checkpoint
-    }
-
     /// The park's genesis.
     #[must_use]
-    pub fn genesis(&self) -> &Genesis {
+    pub(crate) fn genesis(&self) -> &Genesis {
         &self.genesis
     }
 
@@ -63,7 +57,7 @@ impl Export {
     ///
     /// # Errors
     /// If a bundle cannot be read, or `take` fails.
-    pub fn batches(
+    pub(crate) fn batches(
         &self,
         take: &mut dyn FnMut(&[Vec<u8>]) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {

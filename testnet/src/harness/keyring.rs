@@ -35,7 +35,7 @@ pub enum Signer {
 
 /// One of the five keys of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum NodeKey {
+pub(crate) enum NodeKey {
     /// Names the peer on the network.
     Transport,
     /// Signs checkpoints.
@@ -102,19 +102,19 @@ impl Keyring {
 
     /// Any other key, derived from a unique name.
     #[must_use]
-    pub fn named(&self, name: &str) -> SigningKey {
+    pub(crate) fn named(&self, name: &str) -> SigningKey {
         SigningKey::from_seed(&self.derived(&format!("named {name}")))
     }
 
     /// The seed of one of a node's keys.
     #[must_use]
-    pub fn node_seed(&self, node: NodeId, key: NodeKey) -> [u8; 32] {
+    pub(crate) fn node_seed(&self, node: NodeId, key: NodeKey) -> [u8; 32] {
         self.derived(&format!("node {node} {key:?}"))
     }
 
     /// One of a node's keys.
     #[must_use]
-    pub fn node_key(&self, node: NodeId, key: NodeKey) -> SigningKey {
+    pub(crate) fn node_key(&self, node: NodeId, key: NodeKey) -> SigningKey {
         SigningKey::from_seed(&self.node_seed(node, key))
     }
 
@@ -126,7 +126,7 @@ impl Keyring {
 
     /// A node as a genesis lists it.
     #[must_use]
-    pub fn node_record(&self, node: NodeId, building: BuildingId) -> NodeRecord {
+    pub(crate) fn node_record(&self, node: NodeId, building: BuildingId) -> NodeRecord {
         let public = |key| self.node_key(node, key).public();
         NodeRecord {
             id: node,

@@ -4,7 +4,6 @@
 use std::fs::{self};
 use std::path::PathBuf;
 use std::process::Command;
-use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use tokio::runtime::Runtime;
@@ -20,7 +19,7 @@ use wattle_ordered::Map;
 
 use crate::harness::drive::STEP_TIMEOUT;
 use crate::harness::keyring::{Keyring, Signer};
-use crate::harness::park::{Park, Process, processor_time, status_kb, wait_for};
+use crate::harness::park::{Park, Process, wait_for};
 use crate::harness::script::{Script, meter_id};
 
 /// Seconds of park time between two readings of a meter; the end of a quarter of an hour is always
@@ -33,7 +32,7 @@ type RegisterSeries = Map<DeliveryInterval, WattHours>;
 
 /// The type of the simulated meters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MeterModel {
+pub(crate) enum MeterModel {
     /// DL/T 645 meters, which count in steps of 10 Wh and freeze their total at each boundary.
     Dlt645,
     /// Modbus meters, which count single watt-hours and so reproduce the input exactly.
@@ -68,7 +67,7 @@ impl MeteredBuilding {
     ///
     /// # Errors
     /// If a file cannot be written or no port is free.
-    pub fn with_model(
+    pub(crate) fn with_model(
         park: &Park,
         script: &Script<'_>,
         keyring: &Keyring,
@@ -153,18 +152,6 @@ impl MeteredBuilding {
         }
     }
 
-    /// Processor time of the gateway so far.
-    #[must_use]
-    pub fn processor_time(&self) -> Option<Duration> {
-        processor_time(self.gateway.as_ref()?.pid())
-    }
-
-    /// The gateway's peak memory, in kilobytes.
-    #[must_use]
-    pub fn peak_memory_kb(&self) -> Option<u64> {
-        status_kb(self.gateway.as_ref()?.pid(), "VmHWM:")
-    }
-
     /// The path of the gateway's log.
     #[must_use]
     pub fn log(&self) -> PathBuf {
@@ -239,8 +226,10 @@ fn snapshot(course: &RegisterSeries, clock: ClockSettings, serial: &str) -> Snap
     let seconds = |time: Timestamp| i64::try_from(time.0 / 1_000).unwrap_or(i64::MAX);
     let mut register = Register::new(Direction::Import, total);
     register.frozen = Some(Frozen::new(seconds(interval.start()), before));
-    let mut snapshot = Snapshot::default();
-    snapshot.identity = Identity::new("", "", serial);
+    let mut snapshot = Snapshot {
+        identity: Identity::new("", "", serial),
+        ..Snapshot::default()
+    };
     snapshot.registers.push(register);
     snapshot.clock = Some(seconds(now));
     snapshot

@@ -4,7 +4,7 @@ mod newcomer;
 mod process;
 
 pub use process::NodeProcess;
-pub(crate) use process::{processor_time, status_kb};
+pub(crate) use process::status_kb;
 pub(crate) use wattle_node::process::Process;
 pub use wattle_node::process::wait_for;
 
@@ -236,7 +236,7 @@ impl Park {
     ///
     /// # Errors
     /// If the step file or a configuration cannot be written.
-    pub fn release_clock(&self) -> anyhow::Result<()> {
+    pub(crate) fn release_clock(&self) -> anyhow::Result<()> {
         let file = self.clock.step_file.context("the clock is not stepped")?;
         let now = self.now();
         let wall_base_ms = wall_ms();
@@ -288,7 +288,7 @@ impl Park {
     ///
     /// # Errors
     /// If they do not agree in time. The error lists each node's progress.
-    pub fn wait_until_sealed(
+    pub(crate) fn wait_until_sealed(
         &self,
         next_settlement: wattle_market::interval::DeliveryInterval,
         time_max: Duration,
@@ -332,7 +332,7 @@ impl Park {
     }
 
     /// Leaves the processes running on drop.
-    pub fn leave_running(&self) {
+    pub(crate) fn leave_running(&self) {
         for node in &self.nodes {
             node.leave_running();
         }

@@ -14,7 +14,7 @@ use wattle_market::units::WattHours;
 use crate::harness::strategy::Strategy;
 
 /// Minutes by which the park's clock is ahead of UTC: China Standard Time, without daylight saving.
-pub const PARK_UTC_OFFSET_MINUTES: i16 = wattle_defaults::park::UTC_OFFSET_MINUTES;
+pub(crate) const PARK_UTC_OFFSET_MINUTES: i16 = wattle_defaults::park::UTC_OFFSET_MINUTES;
 
 /// Which way a meter counts, and what for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -105,13 +105,13 @@ impl RatedPower {
 
     /// The most the point can export in one interval.
     #[must_use]
-    pub fn injection_per_interval(&self) -> WattHours {
+    pub(crate) fn injection_per_interval(&self) -> WattHours {
         energy_per_interval(self.pv_watts + self.discharge_watts)
     }
 
     /// The most the point can import in one interval.
     #[must_use]
-    pub fn withdrawal_per_interval(&self) -> WattHours {
+    pub(crate) fn withdrawal_per_interval(&self) -> WattHours {
         energy_per_interval(self.load_watts + self.charge_watts)
     }
 }
@@ -182,7 +182,7 @@ impl ParkProfile {
 
     /// The meters at a point.
     #[must_use]
-    pub fn meters_of(&self, point: PointId) -> &[MeterProfile] {
+    pub(crate) fn meters_of(&self, point: PointId) -> &[MeterProfile] {
         let start = self.meters.partition_point(|meter| meter.point < point);
         let meters = &self.meters[start..];
         &meters[..meters.partition_point(|meter| meter.point == point)]

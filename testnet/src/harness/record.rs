@@ -203,7 +203,7 @@ impl Recording {
 
     /// Builds an export from arbitrary leaves, with matching tiles and a signed checkpoint.
     #[must_use]
-    pub fn resigned(&self, leaves: &[Vec<u8>]) -> Map<String, Vec<u8>> {
+    pub(crate) fn resigned(&self, leaves: &[Vec<u8>]) -> Map<String, Vec<u8>> {
         let node = self.keyring.leader(NODE);
         let files = node.export(&self.genesis, leaves, self.sealed_at.0 / 1_000);
         files.into_iter().collect()
@@ -211,7 +211,7 @@ impl Recording {
 
     /// An empty batch, signed by the node, one minute after the ledger's current time.
     #[must_use]
-    pub fn batch_after(&self, ledger: &Ledger, park: Hash) -> Batch {
+    pub(crate) fn batch_after(&self, ledger: &Ledger, park: Hash) -> Batch {
         let clock = ledger.state().clock();
         let key = self.keyring.node_key(NODE, NodeKey::Batch);
         let time = clock.time.plus_millis(60_000);

@@ -16,7 +16,7 @@ use wattle_market::units::{Money, Price, WattHours};
 pub(crate) mod render;
 
 /// Grid electricity's emission factor for companies in Shanghai's emission trading.
-pub const CARBON_FACTOR: CarbonFactor = CarbonFactor {
+pub(crate) const CARBON_FACTOR: CarbonFactor = CarbonFactor {
     grams_per_kwh: 420,
     name: "Shanghai ETS electricity factor, 2022 notice 沪环气〔2022〕34号",
 };
@@ -110,7 +110,7 @@ impl TradeFigures {
 
     /// Average price by volume, rounded down; `None` if nothing traded.
     #[must_use]
-    pub fn price_mean(&self) -> Option<Price> {
+    pub(crate) fn price_mean(&self) -> Option<Price> {
         (self.volume.0 > 0).then(|| Price(self.value.0.div_euclid(self.volume.0)))
     }
 }

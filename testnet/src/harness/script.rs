@@ -35,7 +35,7 @@ use crate::harness::replay::ParkPrices;
 use timeline::Timeline;
 
 /// Each tenant's opening deposit per two weeks of simulation: an assumed 200,000 yuan.
-pub const OPENING_DEPOSIT: Money = Money(200_000 * Money::YUAN.0);
+pub(crate) const OPENING_DEPOSIT: Money = Money(200_000 * Money::YUAN.0);
 /// The days that one opening deposit covers.
 const DEPOSIT_DAYS: u64 = 14;
 /// The delay between an interval's end and its readings, in park time.
@@ -120,7 +120,7 @@ impl<'a> Script<'a> {
 
     /// Omits the readings of a building whose meters are read by a gateway.
     #[must_use]
-    pub fn without_meters_of(self, building: BuildingId) -> Self {
+    pub(crate) fn without_meters_of(self, building: BuildingId) -> Self {
         Self {
             metered: Some(building),
             ..self
@@ -140,7 +140,7 @@ impl<'a> Script<'a> {
 
     /// Sets how many items each event contains.
     #[must_use]
-    pub fn with_lists(self, items_per_event: ItemsPerEvent) -> Self {
+    pub(crate) fn with_lists(self, items_per_event: ItemsPerEvent) -> Self {
         Self {
             items_per_event,
             ..self
@@ -211,7 +211,7 @@ impl<'a> Script<'a> {
 
     /// What is entered before the first gate closes, in order.
     #[must_use]
-    pub fn registrations(&self) -> Vec<(Signer, Action)> {
+    pub(crate) fn registrations(&self) -> Vec<(Signer, Action)> {
         let start = self.start_actions().into_iter();
         let mut steps: Vec<(Signer, Action)> =
             start.map(|action| (Signer::Registrar, action)).collect();
@@ -346,13 +346,13 @@ pub(crate) fn may_be_rejected(action: &Action) -> bool {
 
 /// The id of the participant at a place in the list.
 #[must_use]
-pub fn participant_id(place: usize) -> ParticipantId {
+pub(crate) fn participant_id(place: usize) -> ParticipantId {
     ParticipantId(u32::try_from(place + 1).expect("a profile has at most a few hundred tenants"))
 }
 
 /// The id of the meter at a place in the list.
 #[must_use]
-pub fn meter_id(place: usize) -> MeterId {
+pub(crate) fn meter_id(place: usize) -> MeterId {
     MeterId(u32::try_from(place + 1).expect("a profile has at most a few hundred meters"))
 }
 

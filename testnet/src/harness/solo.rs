@@ -20,7 +20,7 @@ use crate::harness::keyring::Keyring;
 use crate::harness::record::Recording;
 
 /// The one node.
-pub const NODE: NodeId = NodeId(1);
+pub(crate) const NODE: NodeId = NodeId(1);
 /// A batch after this delay seals whatever was recorded.
 const SEAL_AFTER_MS: u64 = 60_000;
 
@@ -115,7 +115,7 @@ impl SoloPark {
 
     /// Lets time pass until an interval is final. Under the billing rules, the treasurer approves
     /// each month up to that interval's.
-    pub fn finalize(&mut self, interval: DeliveryInterval, treasurer: &SigningKey) {
+    pub(crate) fn finalize(&mut self, interval: DeliveryInterval, treasurer: &SigningKey) {
         self.driver.finalize(interval, treasurer);
         self.collect_facts();
     }
@@ -150,7 +150,7 @@ impl SoloPark {
     }
 
     /// Verifies the park's log so far.
-    pub fn verified(&mut self) -> Report {
+    pub(crate) fn verified(&mut self) -> Report {
         let recording = self.recording();
         let policy = Policy::parse(&recording.genesis().policy().to_string());
         let policy = policy.expect("a genesis gives a policy");

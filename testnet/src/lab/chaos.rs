@@ -13,14 +13,14 @@ mod disaster;
 mod disk;
 mod fault;
 mod flow;
-pub mod history;
+pub(crate) mod history;
 mod line;
 mod members;
 mod network;
 mod office;
 mod traffic;
 
-pub use cable::enter;
+pub(crate) use cable::enter;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -61,7 +61,7 @@ const HEALED_MAX: Duration = Duration::from_secs(120);
 
 /// The parameters of a fault campaign.
 #[derive(Debug, Clone)]
-pub struct ChaosSettings {
+pub(crate) struct ChaosSettings {
     /// The program that runs a node.
     pub program: PathBuf,
     /// Nodes: 3, 5 or 7.
@@ -79,7 +79,7 @@ pub struct ChaosSettings {
 
 /// The results of a fault campaign.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct ChaosFigures {
+pub(crate) struct ChaosFigures {
     /// Writes with an outcome.
     pub writes: usize,
     /// The number of faults of each kind.

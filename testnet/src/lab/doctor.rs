@@ -12,7 +12,6 @@ mod rows;
 mod views;
 
 pub use crate::harness::export::Files;
-pub use views::ForgedView;
 
 use wattle_fuzz::mutate::Mutator;
 
@@ -43,13 +42,13 @@ impl SplitMix64 {
     }
 
     /// A number below a bound, which is not 0.
-    pub fn below(&mut self, bound: usize) -> usize {
+    pub(crate) fn below(&mut self, bound: usize) -> usize {
         self.0.below(bound)
     }
 }
 
 /// The honest export and everything a forger may hold.
-pub struct Forger {
+pub(crate) struct Forger {
     recording: Recording,
     policy: Policy,
     files: Files,
@@ -106,7 +105,7 @@ impl Forger {
     ///
     /// # Panics
     /// If the honest export does not verify: there would be nothing to compare with.
-    pub fn prepare() -> anyhow::Result<Self> {
+    pub(crate) fn prepare() -> anyhow::Result<Self> {
         let profile = small_profile()?;
         let keyring = Keyring::from_seed([0; 32]);
         let recording = Recording::of(&profile, &ParkPrices::bundled(), &keyring)?;
@@ -132,27 +131,27 @@ impl Forger {
 
     /// Leaves of the honest export.
     #[must_use]
-    pub fn leaves(&self) -> usize {
+    pub(crate) fn leaves(&self) -> usize {
         self.recording.leaves().len()
     }
 
     /// The verifier's report on an export, by the park's policy.
     #[must_use]
-    pub fn judge(&self, files: &Files) -> Report {
+    pub(crate) fn judge(&self, files: &Files) -> Report {
         verify(files, &self.policy, &mut |_| {})
     }
 
     /// Whether the tampering is detected: a check fails, or the verifier gives no verdict because
     /// the changed data could come from a newer program, or be a cut that later voters signed.
     #[must_use]
-    pub fn is_found(&self, forged: &ForgedExport) -> bool {
+    pub(crate) fn is_found(&self, forged: &ForgedExport) -> bool {
         let report = self.judge(&forged.files);
         report.claims.iter().any(is_failed_or_newer) || is_cut_of_other_voters(&report)
     }
 
     /// The mutation for a seed, or `None` if it leaves the export unchanged.
     #[must_use]
-    pub fn forge(&self, seed: u64) -> Option<ForgedExport> {
+    pub(crate) fn forge(&self, seed: u64) -> Option<ForgedExport> {
         let mut rng = SplitMix64::from_seed(seed);
         let forged = if rng.below(2) == 0 {
             without_keys(&self.files, &mut rng)

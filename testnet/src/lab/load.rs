@@ -38,7 +38,7 @@ use connection::Connection;
 
 /// What is measured.
 #[derive(Debug, Clone)]
-pub struct LoadSettings {
+pub(crate) struct LoadSettings {
     /// The program that runs a node.
     pub program: std::path::PathBuf,
     /// Nodes, each a process.
@@ -72,7 +72,7 @@ impl Footprint {
 
     /// Whether usage has not grown since `earlier`, allowing for noise.
     #[must_use]
-    pub fn is_flat_since(&self, earlier: &Footprint) -> bool {
+    pub(crate) fn is_flat_since(&self, earlier: &Footprint) -> bool {
         self.memory_kb <= earlier.memory_kb + earlier.memory_kb / 4 + 16 * 1_024
             && self.open_files <= earlier.open_files + 16
     }
@@ -80,7 +80,7 @@ impl Footprint {
 
 /// The results of a load test.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct LoadFigures {
+pub(crate) struct LoadFigures {
     /// Nodes.
     pub nodes: u64,
     /// Clients.

@@ -13,8 +13,6 @@ use std::fmt;
 
 use crate::lab::doctor::SplitMix64;
 
-pub use outcome::DayOutcome;
-
 /// Random auctions compared with the reference each day, in addition to the park's own.
 const AUCTIONS_A_DAY: usize = 20;
 
@@ -91,7 +89,7 @@ mod tests {
     use super::*;
     use day::{Day, ReadingArrivals};
 
-    fn random_day_outcome(seed: u64, arrivals: ReadingArrivals) -> DayOutcome {
+    fn random_day_outcome(seed: u64, arrivals: ReadingArrivals) -> outcome::DayOutcome {
         let day = Day::random(&mut SplitMix64::from_seed(seed));
         day.live(arrivals).unwrap()
     }

@@ -23,7 +23,7 @@ use wattle_verify::verify;
 
 /// The results. Each timing is the median over the passes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct VerifyFigures {
+pub(crate) struct VerifyFigures {
     /// The number of passes.
     pub passes: usize,
     /// Leaves.
@@ -63,7 +63,11 @@ struct SignedMessage {
 ///
 /// # Panics
 /// If `passes` is 0.
-pub fn measure(export: &Path, policy: &Path, passes: usize) -> anyhow::Result<VerifyFigures> {
+pub(crate) fn measure(
+    export: &Path,
+    policy: &Path,
+    passes: usize,
+) -> anyhow::Result<VerifyFigures> {
     let policy = read_policy(policy)?;
     let source = Directory::new(export);
     let size = verified(&source, &policy)?;

@@ -137,9 +137,11 @@ fn figures(row: &ListRow) -> Result<ComparedFigures, Failure> {
         })
     };
     let money = |text: &str| values::money_cell(text).map(|it| it.0);
-    let mut figures = ComparedFigures::default();
-    figures.amount = cell(1, money)?;
-    figures.energy = cell(2, |text| amount::kwh(text).map(|it| it.0))?;
+    let mut figures = ComparedFigures {
+        amount: cell(1, money)?,
+        energy: cell(2, |text| amount::kwh(text).map(|it| it.0))?,
+        ..ComparedFigures::default()
+    };
     (figures.demand, figures.fee) = (cell(3, money)?, cell(4, money)?);
     Ok(figures)
 }

@@ -275,11 +275,7 @@ pub(in crate::office) fn countersign(
     let key = park.key(REGISTRAR_KEY)?;
     let mut document = Document::new(tr!("Debit and credit notes: {}", 1));
     let label = tr!("Pending entry {}", pending.event);
-    append_all(
-        &mut document,
-        [(label, &pending.note)].into_iter(),
-        registry,
-    );
+    append_all(&mut document, [(label, &pending.note)], registry);
     document.write_text(&mut io::stderr())?;
 
     let plan = Plan::of(planner::countersignatures(&[pending.event]));

@@ -167,8 +167,9 @@ impl PlantArgs {
 }
 
 fn new_meter(register: Option<WattHours>, key: Option<PublicKey>) -> NewMeter {
-    let mut meter = NewMeter::default();
-    meter.register = register;
-    meter.key = key;
-    meter
+    NewMeter {
+        register,
+        key,
+        ..NewMeter::default()
+    }
 }

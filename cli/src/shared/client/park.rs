@@ -672,7 +672,6 @@ fn print_progress(progress: &Progress<'_>, again: &str) {
                 )
             );
         }
-        _ => {}
     }
 }
 

@@ -364,8 +364,10 @@ impl Records for NodeRecords<'_> {
 
         let progress = Progress::when_slow(tr!("Calculating the bills…"), 100);
         let report = |percent: u8| progress.reach(percent.into());
-        let mut drafting = Drafting::default();
-        drafting.progress = Some(&report);
+        let drafting = Drafting {
+            progress: Some(&report),
+            ..Drafting::default()
+        };
         Some(trial(
             &ledger,
             self.park.office(self.registry),

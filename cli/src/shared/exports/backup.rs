@@ -175,10 +175,11 @@ impl<'a> Round<'a> {
     }
 
     fn options(&self) -> export::Options {
-        let mut options = export::Options::default();
-        options.compresses = !self.args.uncompressed;
-        options.replaces_checkpoint = true;
-        options
+        export::Options {
+            compresses: !self.args.uncompressed,
+            replaces_checkpoint: true,
+            ..export::Options::default()
+        }
     }
 
     fn save(&self) -> Result<full::BackupSummary<'_>, Failure> {

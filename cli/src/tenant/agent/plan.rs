@@ -280,7 +280,6 @@ pub(super) fn reason_text(reason: Reason) -> String {
         Reason::WaitsForDearerHours => tr!("wait for peak"),
         Reason::Full => tr!("full"),
         Reason::Empty => tr!("empty"),
-        _ => tr!("as planned"),
     }
 }
 

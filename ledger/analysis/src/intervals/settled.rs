@@ -69,7 +69,7 @@ pub enum IntervalLeaves {
 
 /// Gathers leaves until an interval is complete: its points, then the park.
 #[derive(Debug, Default)]
-pub struct SettledIntervals {
+pub(crate) struct SettledIntervals {
     points: BTreeMap<PointId, SettledPoint>,
     adjusted: BTreeMap<PointId, AdjustedPoint>,
     supplied: BTreeMap<PointId, Vec<SupplyDelivery>>,
@@ -78,7 +78,7 @@ pub struct SettledIntervals {
 
 impl SettledIntervals {
     /// Processes the next entry, and returns the settlement that it completes, if any.
-    pub fn entry(&mut self, entry: &IndexedEntry) -> Option<IntervalLeaves> {
+    pub(crate) fn entry(&mut self, entry: &IndexedEntry) -> Option<IntervalLeaves> {
         let Entry::Derived {
             participant, fact, ..
         } = &entry.entry

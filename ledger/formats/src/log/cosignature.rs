@@ -11,7 +11,7 @@ use crate::keys::judge::SignatureVerifier;
 use crate::keys::{PublicKey, Signature, SignatureError, SigningKey};
 
 /// The latest time that a cosignature may carry, in seconds since 1970.
-pub const MAX_TIME: u64 = i64::MAX as u64;
+pub(crate) const MAX_TIME: u64 = i64::MAX as u64;
 
 /// A signature over a time and a checkpoint's text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]

@@ -19,7 +19,7 @@ use std::str::FromStr;
 use super::text::{decode_base64, encode_base64};
 
 /// The most signature lines that a note may have. C2SP asks verifiers to take at least 16.
-pub const MAX_SIGNATURES: usize = 100;
+pub(crate) const MAX_SIGNATURES: usize = 100;
 
 /// The most bytes that a note may have.
 pub const MAX_NOTE_BYTES: usize = 1_000_000;

@@ -49,7 +49,7 @@ pub struct PolicyWitness {
 
 /// Cosigners and groups, of which some must have cosigned for the group to have cosigned.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PolicyGroup {
+pub(crate) struct PolicyGroup {
     /// Name inside the policy.
     pub name: String,
     /// How many members must cosign.

@@ -68,11 +68,11 @@ pub struct LeaseReason {
 
 impl Record {
     /// The day of the month on which the park reads its meters by hand.
-    pub const READING_DAY: u16 = 7;
+    pub(crate) const READING_DAY: u16 = 7;
     /// A list of [`DerivedEntry`]s.
-    pub const DERIVED_ENTRIES: u16 = 8;
+    pub(crate) const DERIVED_ENTRIES: u16 = 8;
     /// A [`LeaseReason`].
-    pub const LEASE_REASON: u16 = 9;
+    pub(crate) const LEASE_REASON: u16 = 9;
     /// The landlord's legal details.
     pub const SELLER: u16 = 10;
 

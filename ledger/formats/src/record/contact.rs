@@ -55,7 +55,7 @@ impl Contact {
 
 impl Record {
     /// A [`Contact`].
-    pub const CONTACT: u16 = 16;
+    pub(crate) const CONTACT: u16 = 16;
 
     /// The details in this record, with the participant whom they describe.
     pub fn contact(&self) -> Option<(ParticipantId, Contact)> {

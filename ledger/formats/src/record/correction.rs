@@ -34,9 +34,9 @@ pub struct UncitedCorrection {
 
 impl Record {
     /// An [`UncitedCorrection`].
-    pub const UNCITED_CORRECTION: u16 = 11;
+    pub(crate) const UNCITED_CORRECTION: u16 = 11;
     /// A point's lease that another one with the same start has replaced.
-    pub const REPLACED_LEASE: u16 = 12;
+    pub(crate) const REPLACED_LEASE: u16 = 12;
 
     /// The action that keeps a correction in force without a note.
     pub fn of_uncited_correction(evidence: Hash, after: Option<Hash>) -> Action {

@@ -63,9 +63,9 @@ pub(super) fn are_windows_valid(windows: &[BandWindow]) -> bool {
 
 impl Record {
     /// A [`DemandLine`], or [`UtilityLines`](super::UtilityLines).
-    pub const DEMAND_LINE: u16 = 14;
+    pub(crate) const DEMAND_LINE: u16 = 14;
     /// The main meters' import and export in a closed month, after a correction.
-    pub const MAIN_METER: u16 = 15;
+    pub(crate) const MAIN_METER: u16 = 15;
 
     /// The demand line in this record, if it is of that kind and valid.
     pub fn demand_line(&self) -> Option<DemandLine> {

@@ -21,7 +21,7 @@ impl PaymentOptions {
     /// A longer code would be too dense to scan from a bill.
     pub const CODE_BYTES_MAX: usize = 400;
     /// The longest phone number.
-    pub const PHONE_BYTES_MAX: usize = 32;
+    pub(crate) const PHONE_BYTES_MAX: usize = 32;
 
     /// Whether a text can be a code. Only ASCII is, so that a review shows every difference.
     pub fn is_code(text: &str) -> bool {

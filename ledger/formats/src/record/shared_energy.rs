@@ -134,9 +134,9 @@ impl SharedEnergy {
 
 impl Record {
     /// A [`SharingRule`].
-    pub const SHARING_RULE: u16 = 17;
+    pub(crate) const SHARING_RULE: u16 = 17;
     /// A [`SharedEnergy`], or the [`LossBalance`](super::LossBalance) that follows it.
-    pub const SHARED_ENERGY: u16 = 18;
+    pub(crate) const SHARED_ENERGY: u16 = 18;
 
     /// The rule in this record.
     pub fn sharing_rule(&self) -> Option<SharingRule> {

@@ -97,9 +97,9 @@ impl RestatedFactor {
 
 impl Record {
     /// A [`PlantRating`].
-    pub const PLANT_RATING: u16 = 23;
+    pub(crate) const PLANT_RATING: u16 = 23;
     /// A [`RestatedFactor`].
-    pub const RESTATED_FACTOR: u16 = 25;
+    pub(crate) const RESTATED_FACTOR: u16 = 25;
     /// A [`FeedInPrice`].
     pub const FEED_IN_PRICE: u16 = 26;
 

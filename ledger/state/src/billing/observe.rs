@@ -242,8 +242,10 @@ impl State {
 
     fn lease_hours(&self, period: IntervalRange, windows: &[BandWindow]) -> LeaseHours {
         let registry = &self.registry;
-        let mut hours = LeaseHours::default();
-        hours.windows = windows.to_vec();
+        let mut hours = LeaseHours {
+            windows: windows.to_vec(),
+            ..LeaseHours::default()
+        };
 
         let points = registry.points().iter().map(|(_, point)| point);
         let occupied = points.filter(|point| self.occupancy(point, period).is_some());

@@ -72,13 +72,15 @@ impl State {
             return None;
         }
 
-        let mut period = ReadingPeriod::default();
-        period.day = rule.day;
-        period.previous_day = self.billing.opening_rule(month.first)?.day;
-        period.tenants = (
-            median(tenants.iter().map(|tenant| tenant.first)).unwrap_or(month.first),
-            median(tenants.iter().map(|tenant| tenant.last)).unwrap_or(month.last),
-        );
+        let mut period = ReadingPeriod {
+            day: rule.day,
+            previous_day: self.billing.opening_rule(month.first)?.day,
+            tenants: (
+                median(tenants.iter().map(|tenant| tenant.first)).unwrap_or(month.first),
+                median(tenants.iter().map(|tenant| tenant.last)).unwrap_or(month.last),
+            ),
+            ..ReadingPeriod::default()
+        };
         if let Some(main) = main
             && self.main_total(MeterKind::Import, month.into()).is_some()
         {

@@ -66,7 +66,7 @@ impl Billing {
     }
 
     /// The first interval of a meter that no closed month has billed.
-    pub fn first_unbilled(&self, meter: MeterId) -> DeliveryInterval {
+    pub(crate) fn first_unbilled(&self, meter: MeterId) -> DeliveryInterval {
         self.first_unbilled
             .get(&meter)
             .copied()

@@ -109,7 +109,7 @@ impl State {
     }
 
     /// A tariff's price in the final settlement of an unclosed interval, on current inputs.
-    pub fn final_retail(&self, tariff: TariffId, at: DeliveryInterval) -> Option<Price> {
+    pub(crate) fn final_retail(&self, tariff: TariffId, at: DeliveryInterval) -> Option<Price> {
         let spot = self
             .signed_price(at)
             .map(|(terms, market)| terms.retail_of(tariff).price(market));

@@ -17,24 +17,28 @@ impl State {
         let registry = &self.registry;
         let month = self.month_of(period.first);
         let terms = self.final_park_terms(period.last);
-        let mut inputs = SolarInputs::default();
-        inputs.has_export_meter = self.has_export_meter(period.last);
-        inputs.lacks_import_meter = !registry
-            .boundary()
-            .iter()
-            .any(|main| main.kind == MeterKind::Import && main.from <= period.last);
-        inputs.has_spot_feed_in = registry
-            .spot()
-            .at(period.last)
-            .is_some_and(|spot| spot.feed_in.factor > 0);
-        inputs.factor = Some(self.mean_factor(period));
-        inputs.drafted_output = draft.map(|_| self.measured_output(period));
-        inputs.drafted_curve = draft.map(|draft| draft.net_import.clone());
-        inputs.drafted_without_export = draft.map(|_| self.rules_out_export(period));
+        let mut inputs = SolarInputs {
+            has_export_meter: self.has_export_meter(period.last),
+            lacks_import_meter: !registry
+                .boundary()
+                .iter()
+                .any(|main| main.kind == MeterKind::Import && main.from <= period.last),
+            has_spot_feed_in: registry
+                .spot()
+                .at(period.last)
+                .is_some_and(|spot| spot.feed_in.factor > 0),
+            factor: Some(self.mean_factor(period)),
+            drafted_output: draft.map(|_| self.measured_output(period)),
+            drafted_curve: draft.map(|draft| draft.net_import.clone()),
+            drafted_without_export: draft.map(|_| self.rules_out_export(period)),
+            ..SolarInputs::default()
+        };
 
         for (id, point) in registry.points().iter() {
-            let mut plant = PlantInputs::default();
-            plant.rated_w = point.generation_w;
+            let mut plant = PlantInputs {
+                rated_w: point.generation_w,
+                ..PlantInputs::default()
+            };
             let own = self.billing.solar.feed_in(*id, period.last);
             plant.feed_in = own.map(|_| terms.feed_in_of(own));
             plant.tradable = self.certificates.months.linked_for_sale(*id, month);

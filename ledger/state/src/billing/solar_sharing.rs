@@ -218,13 +218,15 @@ impl State {
         });
         let own = Vec::from_iter(own.map(|(id, _)| *id));
 
-        let mut rules = SolarRules::default();
-        rules.is_active = true;
-        rules.certifies_untraded = solar
-            .start
-            .get(&())
-            .is_some_and(|start| start.certificates <= at);
-        rules.non_bidders = excluded.chain(own.iter().copied()).collect();
+        let mut rules = SolarRules {
+            is_active: true,
+            certifies_untraded: solar
+                .start
+                .get(&())
+                .is_some_and(|start| start.certificates <= at),
+            non_bidders: excluded.chain(own.iter().copied()).collect(),
+            ..SolarRules::default()
+        };
         rules.non_bidders.sort_unstable();
         rules.non_bidders.dedup();
 

@@ -52,7 +52,7 @@ impl Billing {
 
 impl State {
     /// The buyers who must accept an offer: its own, and those whose supply it would end.
-    pub fn supply_buyers(&self, offer: &SupplyOffer) -> Set<PointId> {
+    pub(crate) fn supply_buyers(&self, offer: &SupplyOffer) -> Set<PointId> {
         let replaced = self.billing.replaced_by(offer);
         let shares = replaced.flat_map(|other| other.offer.buyers.iter().zip(&other.shares));
         let supplied = shares

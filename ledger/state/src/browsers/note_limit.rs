@@ -36,7 +36,7 @@ impl State {
     }
 
     /// The limits of the registrar's current grant, if they include a note limit.
-    pub fn note_limits<'a>(&self, browser: &'a BrowserKey) -> Option<&'a BrowserLimits> {
+    pub(crate) fn note_limits<'a>(&self, browser: &'a BrowserKey) -> Option<&'a BrowserLimits> {
         let mut grants = browser.current(self.clock().time);
         let grant =
             grants.find(|grant| grant.role == Role::Registrar && self.knows_note_limits(grant))?;

@@ -143,7 +143,7 @@ impl Holdings {
 
     /// Holdings of energy generated in `from..=to`.
     /// Omits the grouped rows of the billing rules; see [`Holdings::held_between`].
-    pub fn generated_between(
+    pub(crate) fn generated_between(
         &self,
         from: DeliveryInterval,
         to: DeliveryInterval,

@@ -22,7 +22,7 @@ impl Ledger {
     ///
     /// # Errors
     /// If the header is invalid or does not match the change, or the registry disallows the change.
-    pub fn replay_change(
+    pub(crate) fn replay_change(
         &mut self,
         header: &SignedHeader,
         change: &MemberChange,

@@ -25,7 +25,7 @@ use wattle_ordered::Map;
 
 /// A point's grid purchases in a month so far, in 128 bits so that they cannot overflow.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
-pub struct GridUse {
+pub(crate) struct GridUse {
     /// Watt-hours.
     pub energy: i128,
     /// What the tariff charged for them, in nano-yuan.
@@ -43,7 +43,7 @@ pub struct Resale {
 
 /// A participant's payment and refund in a month with a resale cap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-pub struct ResalePart {
+pub(crate) struct ResalePart {
     /// The total paid for grid energy, including related charges.
     pub paid: Money,
     /// The refund under the resale cap.

@@ -18,7 +18,7 @@ use wattle_market::units::WattHours;
 
 /// The number of gap intervals per meter and local month that final settlement estimates from the
 /// previous week's profile instead of by price.
-pub const FREE_INTERVALS: u64 = DeliveryInterval::PER_DAY;
+pub(crate) const FREE_INTERVALS: u64 = DeliveryInterval::PER_DAY;
 
 /// The energy that closed months billed for a gap that had not ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
@@ -144,7 +144,7 @@ impl Estimates {
 
 /// The unsettled part of a gap between two readings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct OpenPart {
+pub(crate) struct OpenPart {
     /// The last interval that is settled, or lies before the gap.
     pub after: DeliveryInterval,
     /// The gap's last interval.
@@ -155,7 +155,7 @@ pub struct OpenPart {
 
 impl OpenPart {
     /// The energy left to allocate, at least zero.
-    pub fn left(&self) -> WattHours {
+    pub(crate) fn left(&self) -> WattHours {
         WattHours(self.energy.max(0))
     }
 }
@@ -179,7 +179,7 @@ pub enum Estimated {
 
 /// One meter's gap estimates for a month's final settlement.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct MonthGaps {
+pub(crate) struct MonthGaps {
     /// The estimated energy of each gap interval, in order.
     pub energies: Vec<(DeliveryInterval, WattHours)>,
     /// The energy that closed months overbilled, known once a reading ends the gap.

@@ -202,7 +202,7 @@ impl State {
 
     /// The pool rule that an interval's initial settlement used, ignoring main meters backdated
     /// since.
-    pub fn initial_pool_rule(&self, at: DeliveryInterval) -> PoolRule {
+    pub(crate) fn initial_pool_rule(&self, at: DeliveryInterval) -> PoolRule {
         let rule = self.pool_rule(at);
         let mut later = self.registry.leases.late_connections.range(at.next()..);
         match later.next() {

@@ -17,7 +17,7 @@ const WEEKS: u64 = 4;
 
 /// The signed spot prices of one interval.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
-pub struct SpotPrice {
+pub(crate) struct SpotPrice {
     /// The price forecast that was signed before gate closure.
     pub estimate: Option<Price>,
     /// The actual price.

@@ -162,7 +162,7 @@ impl<K: Ord + Copy, V> ByInterval<K, V> {
     }
 
     /// How many rows an interval has.
-    pub fn count_of(&self, interval: DeliveryInterval) -> usize {
+    pub(crate) fn count_of(&self, interval: DeliveryInterval) -> usize {
         let of_interval = self.intervals.get(&interval);
         of_interval.map_or(0, |of_interval| of_interval.rows.len())
     }
@@ -188,6 +188,11 @@ impl<K: Ord + Copy, V> ByInterval<K, V> {
     pub fn len(&self) -> usize {
         let intervals = self.intervals.values();
         intervals.map(|of_interval| of_interval.rows.len()).sum()
+    }
+
+    /// Whether there is no row.
+    pub fn is_empty(&self) -> bool {
+        self.intervals.is_empty()
     }
 }
 

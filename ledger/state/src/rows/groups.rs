@@ -8,8 +8,10 @@ mod cursor;
 mod key;
 mod members;
 
-pub use cursor::{OwnerRows, RowCursor, Walk};
-pub use key::{GroupedKey, OUTCOMES_TOGETHER, day_of};
+pub(crate) use cursor::OwnerRows;
+pub use cursor::{RowCursor, Walk};
+pub(crate) use key::OUTCOMES_TOGETHER;
+pub use key::{GroupedKey, day_of};
 
 use crate::rows::changes::Changes;
 use crate::rows::trie::Trie;
@@ -91,7 +93,7 @@ impl<K: GroupedKey, V> Groups<K, V> {
     }
 
     /// Runs `act` on one owner's rows, looking the owner up only once.
-    pub fn with_owner<T>(
+    pub(crate) fn with_owner<T>(
         &mut self,
         owner: K::Owner,
         act: impl FnOnce(OwnerRows<'_, K, V>) -> T,
@@ -114,7 +116,7 @@ impl<K: GroupedKey, V> Groups<K, V> {
     }
 
     /// Sets a row and removes its owner's earlier groups numbered below `before`, with one lookup.
-    pub fn insert_and_forget(&mut self, key: K, value: V, before: u64) {
+    pub(crate) fn insert_and_forget(&mut self, key: K, value: V, before: u64) {
         let (owner, number, _) = key.split();
         let groups = self.owners.entry(owner).or_default();
         let changed = &mut self.changed;
@@ -123,7 +125,7 @@ impl<K: GroupedKey, V> Groups<K, V> {
     }
 
     /// Sets rows, with one owner lookup for each run of rows that share an owner.
-    pub fn insert_all(&mut self, rows: impl IntoIterator<Item = (K, V)>) {
+    pub(crate) fn insert_all(&mut self, rows: impl IntoIterator<Item = (K, V)>) {
         let mut rows = rows.into_iter().peekable();
         while let Some((key, value)) = rows.next() {
             let (owner, _, _) = key.split();
@@ -151,14 +153,14 @@ impl<K: GroupedKey, V> Groups<K, V> {
     }
 
     /// Removes each owner's groups numbered below `before`, except the latest of those.
-    pub fn forget_all_but_latest(&mut self, before: u64) {
+    pub(crate) fn forget_all_but_latest(&mut self, before: u64) {
         for (owner, groups) in &mut self.owners {
             forget(&mut self.changed, *owner, groups, before, 1);
         }
     }
 
     /// Removes all groups whose keys are in `range`.
-    pub fn remove_groups(&mut self, range: impl RangeBounds<(K::Owner, u64)>) {
+    pub(crate) fn remove_groups(&mut self, range: impl RangeBounds<(K::Owner, u64)>) {
         let bound = |bound: Bound<&(K::Owner, u64)>| bound.map(|(owner, _)| *owner);
         let owners = self.owners.range(prefix_bounds(&range, bound));
         let within = |owner: K::Owner, groups: &[Group<V>]| {

@@ -167,10 +167,12 @@ impl State {
             ),
             _ => (self.pool_rule(interval), self.billing.supplies(interval)),
         };
-        let mut limits = EstimateLimits::default();
-        limits.solar = match run {
-            Run::Initial => self.billing.solar.pinned(interval),
-            _ => self.final_solar_rules(interval),
+        let limits = EstimateLimits {
+            solar: match run {
+                Run::Initial => self.billing.solar.pinned(interval),
+                _ => self.final_solar_rules(interval),
+            },
+            ..EstimateLimits::default()
         };
 
         RunRules {

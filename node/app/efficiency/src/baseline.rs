@@ -98,7 +98,7 @@ impl Baseline {
     }
 
     /// The expected values of [`Day::kwh`]. `None` if the day lacks consumption or a condition.
-    pub fn predict(&self, day: &Day) -> Option<Vec<f64>> {
+    pub(crate) fn predict(&self, day: &Day) -> Option<Vec<f64>> {
         let features = self.drivers.features(day)?;
         Some(
             self.coefficients

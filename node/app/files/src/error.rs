@@ -213,7 +213,6 @@ pub enum Reason {
     #[error("{1}")]
     Unresolved(crate::FlagKind, String),
     /// Carries a reason's answers to its [`FileError`], which never has this variant.
-    #[doc(hidden)]
     #[error("{0}")]
     Answerable(Box<Reason>, Vec<Answer>),
 }

@@ -10,14 +10,14 @@ pub const LIST_BYTES_MAX: usize = 1 << 25;
 
 /// The most bytes of a workbook's parts once they are unpacked: a small archive can hold a very
 /// large file.
-pub const UNPACKED_BYTES_MAX: u64 = 1 << 30;
+pub(crate) const UNPACKED_BYTES_MAX: u64 = 1 << 30;
 
 /// The maximum ratio of a workbook's unpacked size to its file size, after an allowance of
 /// [`UNPACKED_BYTES_FREE`].
-pub const UNPACKED_TIMES_MAX: u64 = 100;
+pub(crate) const UNPACKED_TIMES_MAX: u64 = 100;
 
 /// The unpacked size that any workbook may have, regardless of its file size.
-pub const UNPACKED_BYTES_FREE: u64 = 1 << 26;
+pub(crate) const UNPACKED_BYTES_FREE: u64 = 1 << 26;
 
 /// The most meters of a file.
 pub const METERS_MAX: usize = 5_000;
@@ -29,18 +29,18 @@ pub const COLUMNS_MAX: usize = 16_384;
 pub const READINGS_MAX: usize = 52_000_000;
 
 /// The most energy of a quarter of an hour, in watt-hours: one gigawatt, far above any park.
-pub const WATT_HOURS_MAX: i64 = 250_000_000;
+pub(crate) const WATT_HOURS_MAX: i64 = 250_000_000;
 
 /// The accepted years. A reading outside them suggests a meter whose clock was never set.
 pub const YEARS: std::ops::RangeInclusive<i16> = 2000..=2100;
 
 /// The maximum decoded size of one row of a workbook. A whole sheet may decode to as many bytes as
 /// its workbook may unpack to.
-pub const ROW_BYTES_MAX: usize = 1 << 19;
+pub(crate) const ROW_BYTES_MAX: usize = 1 << 19;
 
 /// The maximum decoded size of cells that are held in memory together: those of a list, or the text
 /// of an XLS workbook.
-pub const DECODED_BYTES_MAX: usize = 1 << 26;
+pub(crate) const DECODED_BYTES_MAX: usize = 1 << 26;
 
 /// The maximum number of cells in an XLS workbook, including empty ones between them.
-pub const XLS_CELLS_MAX: usize = 2_000_000;
+pub(crate) const XLS_CELLS_MAX: usize = 2_000_000;

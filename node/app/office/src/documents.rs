@@ -44,10 +44,11 @@ pub fn period(
 /// A closed month's public notice. It shows the park's tariffs, but no tenant's own price.
 pub fn notice(month: &Reconciliation, issuer: &str, park: Park<'_>) -> Document {
     let registry = park.registry;
-    let mut details = NoticeDetails::default();
-    details.issuer = issuer.to_owned();
-    details.date = park.today();
-    details.prices = month_prices(month.month, park);
+    let details = NoticeDetails {
+        issuer: issuer.to_owned(),
+        date: park.today(),
+        prices: month_prices(month.month, park),
+    };
 
     let name = registry
         .display_name

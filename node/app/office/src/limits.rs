@@ -7,9 +7,9 @@ pub const UPLOAD_BYTES_MAX: usize = 16 << 20;
 /// Readings in one file: a month of 15-minute values for 100 meters.
 pub const READINGS_MAX: usize = 300_000;
 /// Transactions in one bank statement.
-pub const TRANSACTIONS_MAX: usize = 5_000;
+pub(crate) const TRANSACTIONS_MAX: usize = 5_000;
 /// Rows in one tenant list.
-pub const TENANT_ROWS_MAX: usize = 1_000;
+pub(crate) const TENANT_ROWS_MAX: usize = 1_000;
 /// How long the parser process may run.
 pub const PARSER_TIMEOUT: Duration = Duration::from_secs(20);
 /// The memory that the parser process may allocate.

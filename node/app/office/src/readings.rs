@@ -26,7 +26,8 @@ use wattle_market::units::WattHours;
 use crate::plan::reading_rule::recorded_at;
 use crate::{Park, Period};
 pub use billing::Events;
-pub use convert::{Converted, check_bands, convert};
+pub(crate) use convert::check_bands;
+pub use convert::{Converted, convert};
 pub use guards::check;
 use plan::Plan;
 pub use plan::{Counts, RegisterHistory};
@@ -348,7 +349,7 @@ impl<'a> Import<'a> {
 
     /// The values, if the billing rules cover them. Daily and monthly energy has none of its own,
     /// and only [`Import::plan`] converts it.
-    pub fn converted(&self) -> Result<Option<Converted>, Problem> {
+    pub(crate) fn converted(&self) -> Result<Option<Converted>, Problem> {
         let is_primary = is_primary(self.series, self.options);
         let converted = self
             .billing

@@ -16,7 +16,7 @@ pub fn items(status: &BillingStatus, month: LocalMonth) -> GridLines {
 }
 
 /// A warning if the park has no terms under which tenants bear these items.
-pub fn unallocated(month: LocalMonth, lines: &GridLines, park: Park<'_>) -> Option<String> {
+pub(crate) fn unallocated(month: LocalMonth, lines: &GridLines, park: Park<'_>) -> Option<String> {
     let first = of_month(month, park.offset())?
         .0
         .max(park.registry.month_close_from.unwrap_or_default());

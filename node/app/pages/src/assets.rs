@@ -10,7 +10,7 @@ pub const STYLE: Asset = Asset {
 };
 
 /// The style of navigation, buttons and forms.
-pub const CONTROL_STYLE: Asset = Asset {
+pub(crate) const CONTROL_STYLE: Asset = Asset {
     name: "controls.css",
     media: STYLE.media,
     text: include_str!("../assets/controls.css"),
@@ -24,7 +24,7 @@ pub const CHART_STYLE: Asset = Asset {
 };
 
 /// The style of the Home, Energy and Bills pages.
-pub const TENANT_STYLE: Asset = Asset {
+pub(crate) const TENANT_STYLE: Asset = Asset {
     name: "tenant.css",
     media: STYLE.media,
     text: include_str!("../assets/tenant.css"),
@@ -38,42 +38,42 @@ pub const FORMS: Asset = Asset {
 };
 
 /// Issuing and accepting invitations.
-pub const JOIN: Asset = Asset {
+pub(crate) const JOIN: Asset = Asset {
     name: "join.js",
     media: SCRIPT.media,
     text: include_str!("../assets/join.js"),
 };
 
 /// Chart tooltips, menus and printing.
-pub const UI_SCRIPT: Asset = Asset {
+pub(crate) const UI_SCRIPT: Asset = Asset {
     name: "ui.js",
     media: SCRIPT.media,
     text: include_str!("../assets/ui.js"),
 };
 
 /// The script for live figures, keys and signatures.
-pub const SCRIPT: Asset = Asset {
+pub(crate) const SCRIPT: Asset = Asset {
     name: "page.js",
     media: "text/javascript; charset=utf-8",
     text: include_str!("../assets/page.js"),
 };
 
 /// The layout of the park page.
-pub const PARK_STYLE: Asset = Asset {
+pub(crate) const PARK_STYLE: Asset = Asset {
     name: "park.css",
     media: STYLE.media,
     text: include_str!("../assets/park.css"),
 };
 
 /// Refreshes the park page of a signed-in user.
-pub const PARK_SCRIPT: Asset = Asset {
+pub(crate) const PARK_SCRIPT: Asset = Asset {
     name: "park.js",
     media: SCRIPT.media,
     text: include_str!("../assets/park.js"),
 };
 
 /// The favicon.
-pub const ICON: Asset = Asset {
+pub(crate) const ICON: Asset = Asset {
     name: "icon.svg",
     media: "image/svg+xml",
     text: include_str!("../assets/icon.svg"),
@@ -87,7 +87,8 @@ const SIGNER: Asset = Asset {
 };
 
 /// The name and bytes of Ed25519 as WebAssembly, which `cli/verifier/make` builds.
-pub const SIGNER_MODULE: (&str, &[u8]) = ("signer.wasm", include_bytes!("../assets/signer.wasm"));
+pub(crate) const SIGNER_MODULE: (&str, &[u8]) =
+    ("signer.wasm", include_bytes!("../assets/signer.wasm"));
 
 /// The hidden frame in which a browser without WebCrypto's Ed25519 signs.
 pub fn signer_frame() -> String {

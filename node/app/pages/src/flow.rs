@@ -25,7 +25,7 @@ pub struct Flows {
 }
 
 /// Renders the diagram.
-pub fn diagram(flows: &Flows) -> Markup {
+pub(crate) fn diagram(flows: &Flows) -> Markup {
     let grid = [tr!("To the grid"), tr!("Grid"), tr!("From the grid")];
     draw(flows, grid)
 }

@@ -41,7 +41,7 @@ pub mod sign;
 pub mod tenant;
 pub mod ticket;
 pub mod trade;
-pub mod ui;
+pub(crate) mod ui;
 mod zero_carbon;
 
 pub use maud::Markup;

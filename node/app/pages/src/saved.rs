@@ -85,7 +85,6 @@ mod tests {
         let page = Saved {
             storage: Some(Saving::of_days(&days)),
             milligrams_per_kwh: 420_000,
-            ..Saved::default()
         };
         let page = super::saved(&page).into_string();
         for part in ["50.00 CNY", "200.00 kWh", "to 84 kg"] {
@@ -96,7 +95,6 @@ mod tests {
         let page = Saved {
             storage: Some(Saving::of_days(&loss)),
             milligrams_per_kwh: 420_000,
-            ..Saved::default()
         };
         let page = super::saved(&page).into_string();
         for part in [

@@ -77,7 +77,7 @@ impl Sign {
     }
 
     /// Shows the button as a switch in its current state.
-    pub fn switch(mut self, is_on: bool) -> Sign {
+    pub(crate) fn switch(mut self, is_on: bool) -> Sign {
         self.is_on = Some(is_on);
         self.class("switch")
     }

@@ -5,7 +5,7 @@ use wattle_reports::labels::shown_name;
 
 /// A decorative line icon.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Icon {
+pub(crate) enum Icon {
     /// A house.
     Home,
     /// A bar chart.
@@ -42,8 +42,6 @@ pub enum Icon {
     Phone,
     /// A person.
     User,
-    /// An upload.
-    Upload,
     /// A download.
     Download,
     /// A printer.
@@ -83,7 +81,6 @@ impl Icon {
             Icon::Clock => "M3 12a9 9 0 1018 0 9 9 0 10-18 0M12 7v5l3 2",
             Icon::Phone => "M7 2h10v20H7zM11 18h2",
             Icon::User => "M8 8a4 4 0 108 0 4 4 0 10-8 0M4 21c1-8 15-8 16 0",
-            Icon::Upload => "M12 15V4M7 9l5-5 5 5M4 16v4h16v-4",
             Icon::Download => "M12 4v11M7 10l5 5 5-5M4 16v4h16v-4",
             Icon::Print => "M7 8V3h10v5M7 17H3V8h18v9h-4M7 13h10v8H7z",
             Icon::Shield => "M12 3l8 3c0 8-2 12-8 15-6-3-8-7-8-15zM9 12l2 2 4-4",
@@ -96,7 +93,7 @@ impl Icon {
 
 /// How favorable a status is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Tone {
+pub(crate) enum Tone {
     /// For information.
     Neutral,
     /// Complete or healthy.
@@ -119,28 +116,35 @@ impl Tone {
 }
 
 /// An icon in the color of the surrounding text.
-pub fn icon(icon: Icon) -> Markup {
+pub(crate) fn icon(icon: Icon) -> Markup {
     html! { svg.icon viewBox="0 0 24 24" aria-hidden="true" { path d=(icon.path()) {} } }
 }
 
 /// A short status.
-pub fn badge(tone: Tone, text: &str) -> Markup {
+pub(crate) fn badge(tone: Tone, text: &str) -> Markup {
     html! { span.badge.(tone.style().0) { (text) } }
 }
 
 /// A highlighted message.
-pub fn notice(tone: Tone, content: Markup) -> Markup {
+pub(crate) fn notice(tone: Tone, content: Markup) -> Markup {
     let (class, symbol) = tone.style();
     html! { div.notice.(class) { (icon(symbol)) div { (content) } } }
 }
 
 /// The placeholder for a list or chart without data.
-pub fn empty(symbol: Icon, text: &str) -> Markup {
+pub(crate) fn empty(symbol: Icon, text: &str) -> Markup {
     html! { div.empty { (icon(symbol)) p { (text) } } }
 }
 
 /// A key figure, for use in `div.stats`. `color` is a color class, such as `sun`.
-pub fn stat(symbol: Icon, color: &str, label: &str, value: &str, unit: &str, note: &str) -> Markup {
+pub(crate) fn stat(
+    symbol: Icon,
+    color: &str,
+    label: &str,
+    value: &str,
+    unit: &str,
+    note: &str,
+) -> Markup {
     html! { div.stat.(color) {
         span { (icon(symbol)) (label) }
         p { b { (value) } " " small { (unit) } }
@@ -149,7 +153,7 @@ pub fn stat(symbol: Icon, color: &str, label: &str, value: &str, unit: &str, not
 }
 
 /// The title row of a page.
-pub fn heading(title: &str, subtitle: &str, actions: Markup) -> Markup {
+pub(crate) fn heading(title: &str, subtitle: &str, actions: Markup) -> Markup {
     html! { div.title {
         div {
             h1 { bdi { (shown_name(title)) } }

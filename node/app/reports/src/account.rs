@@ -149,7 +149,7 @@ impl Customer {
 
     /// The customer's and the landlord's legal details on the document in a ledger entry. Later
     /// versions only fill in what was blank, so that an issued document never changes.
-    pub fn parties_at(&self, leaf: u64) -> (Party, Party) {
+    pub(crate) fn parties_at(&self, leaf: u64) -> (Party, Party) {
         let frozen = |versions: &[(u64, Party)], latest: &Party| {
             let current = versions.partition_point(|(entry, _)| *entry < leaf);
             let candidates = || {

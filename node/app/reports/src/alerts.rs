@@ -24,7 +24,7 @@ use crate::payment::Date;
 use crate::receivables::Receivable;
 
 /// A balance is low if it lasts fewer days.
-pub const LOW_DAYS: u64 = 7;
+pub(crate) const LOW_DAYS: u64 = 7;
 /// Bills and corrections are announced for this many days.
 pub const RECENT_DAYS: i64 = 15;
 /// A meter is offline after two hours without a reading, which allows for a gateway restart.

@@ -117,7 +117,7 @@ impl<'a> DraftReport<'a> {
     }
 
     /// The park's energy balance and utility bill, for a node that reconciles no months.
-    pub fn park_figures(&self) -> Vec<(String, String)> {
+    pub(crate) fn park_figures(&self) -> Vec<(String, String)> {
         let month = self.month;
         let status = &self.month.status;
         let rows = [
@@ -343,7 +343,7 @@ pub fn is_reconciled(flag: &Flag, reconciliation: Option<&Reconciliation>) -> bo
 }
 
 /// The account position and its parts, labeled the same everywhere.
-pub fn position_figures(position: &Position) -> Vec<(String, String)> {
+pub(crate) fn position_figures(position: &Position) -> Vec<(String, String)> {
     vec![
         (
             tr!("Charges not posted yet"),

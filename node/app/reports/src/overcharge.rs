@@ -398,7 +398,7 @@ fn table_legend(limit: ResaleLimit) -> String {
 }
 
 /// One tenant's excess in a sentence, without the name.
-pub fn excess_text(tenant: &TenantExcess, excess: Money) -> String {
+pub(crate) fn excess_text(tenant: &TenantExcess, excess: Money) -> String {
     let [paid, allowed, excess] =
         [tenant.paid, tenant.allowed.unwrap_or_default(), excess].map(shown::amount);
     tr!(

@@ -73,7 +73,7 @@ impl<'a> ReconciliationReport<'a> {
     }
 
     /// Appends the month's excess with the office's remedy, and its listed changes.
-    pub fn add_overcharge(&self, document: &mut Document) {
+    pub(crate) fn add_overcharge(&self, document: &mut Document) {
         let months = std::slice::from_ref(self.month);
         let names = |id| self.name(id);
         if let Some((period, own)) = PeriodExcess::of(months).zip(self.month.overcharge.as_ref()) {
@@ -175,7 +175,7 @@ impl<'a> ReconciliationReport<'a> {
     }
 
     /// How many bills were recomputed from their registers and leases, if any were.
-    pub fn bill_counts(&self) -> Option<String> {
+    pub(crate) fn bill_counts(&self) -> Option<String> {
         let count = |outcome| {
             self.month
                 .bills
@@ -293,7 +293,7 @@ impl<'a> ReconciliationReport<'a> {
     }
 
     /// Appends the result, key figures, failures, payouts and disputes.
-    pub fn add_overview(&self, document: &mut Document) {
+    pub(crate) fn add_overview(&self, document: &mut Document) {
         document.push(Block::Banner(self.verdict(), self.reconciles()));
         self.add_findings(document, false);
     }

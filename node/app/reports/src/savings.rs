@@ -53,7 +53,7 @@ impl Saving {
 
     /// What batteries saved on settled days. `None` if none was used.
     #[must_use]
-    pub fn of_batteries(days: &[Day]) -> Option<Saving> {
+    pub(crate) fn of_batteries(days: &[Day]) -> Option<Saving> {
         let gains = days.iter().map(|day| day.storage.unwrap_or_default());
         let gains: Vec<_> = gains.map(|gain| (gain.money, gain.energy)).collect();
         days.iter()

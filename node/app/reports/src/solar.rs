@@ -291,7 +291,7 @@ pub fn corrected_ratings(months: &[Reconciliation], names: Names<'_>) -> Vec<Str
 }
 
 /// Appends where a month's solar energy went, and its emissions.
-pub fn add_account(document: &mut Document, month: &Reconciliation, names: Names<'_>) {
+pub(crate) fn add_account(document: &mut Document, month: &Reconciliation, names: Names<'_>) {
     let months = std::slice::from_ref(month);
     let mut notes = Vec::new();
 

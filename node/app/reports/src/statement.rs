@@ -178,19 +178,6 @@ impl Sums {
     }
 }
 
-/// The net change in balance: a statement's settlements, payments and charges.
-pub fn moved(statement: &Statement) -> i128 {
-    let lines = statement.lines.iter();
-    let settled = sum_postings(lines.flat_map(SettledLine::postings));
-    let funds = statement.funds.iter();
-    let charges = statement.charges.iter();
-    settled
-        + funds.map(|funds| i128::from(funds.amount.0)).sum::<i128>()
-        + charges
-            .map(|charge| i128::from(charge.amount.0))
-            .sum::<i128>()
-}
-
 impl Account {
     /// Totals a statement. `None` if a line's postings do not add up to its credit.
     pub fn sum(

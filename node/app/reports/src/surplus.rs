@@ -50,8 +50,10 @@ pub fn by_hour(
         }
     }
 
-    let mut surplus = Surplus::default();
-    surplus.days = days.len() as u32;
+    let mut surplus = Surplus {
+        days: days.len() as u32,
+        ..Surplus::default()
+    };
     for (number, hour) in hours {
         let spare_days = hour.days.values().filter(|it| **it >= SPARE_WH_MIN).count();
         let sum = hour.days.values().copied().fold(0, i64::saturating_add);

@@ -181,7 +181,7 @@ impl Day {
     }
 
     /// A day with the given settlement totals.
-    pub fn of_energy(first: DeliveryInterval, energy: &Energy) -> Day {
+    pub(crate) fn of_energy(first: DeliveryInterval, energy: &Energy) -> Day {
         let [used, own, park, grid, green, given, stored] = [
             energy.used,
             energy.used_on_site,

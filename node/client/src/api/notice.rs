@@ -66,7 +66,7 @@ pub struct MeterNotices {
 
 impl MeterNotices {
     /// The maximum number of notices listed.
-    pub const SHOWN_MAX: usize = 20;
+    pub(crate) const SHOWN_MAX: usize = 20;
 
     /// Counts all notices and keeps the first [`Self::SHOWN_MAX`].
     #[must_use]

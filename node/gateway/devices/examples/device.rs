@@ -40,11 +40,13 @@ async fn serve(profile: &str) -> Result<(), Box<dyn Error>> {
 
 /// An inverter on a sunny day, with its grid meter and battery.
 fn shown() -> Snapshot {
-    let mut snapshot = Snapshot::default();
-    snapshot.identity = Identity::new("Huawei", "SUN2000-100KTL-M1", "GR1234567890");
-    snapshot.power_w = Some(-73_512);
-    snapshot.clock = Some(1_782_880_215);
-    snapshot.state = Some("feeding in".to_owned());
+    let mut snapshot = Snapshot {
+        identity: Identity::new("Huawei", "SUN2000-100KTL-M1", "GR1234567890"),
+        power_w: Some(-73_512),
+        clock: Some(1_782_880_215),
+        state: Some("feeding in".to_owned()),
+        ..Snapshot::default()
+    };
     let totals = [
         (Direction::Generation, 123_456_780),
         (Direction::Import, 5_000_010),

@@ -13,10 +13,11 @@ fn shown() -> Snapshot {
     let mut battery = Battery::new(57);
     battery.capacity = Some(WattHours(200_000));
     battery.power_w = Some(-4_000);
-    let mut snapshot = Snapshot::default();
-    snapshot.grid_w = Some(1_500);
-    snapshot.battery = Some(battery);
-    snapshot
+    Snapshot {
+        grid_w: Some(1_500),
+        battery: Some(battery),
+        ..Snapshot::default()
+    }
 }
 
 fn with_short_timeouts(device: &Simulated) -> DeviceAddress {
@@ -208,9 +209,11 @@ async fn setpoint_for_an_inverter_without_a_battery_is_rejected() {
 
 #[tokio::test]
 async fn write_to_a_busy_device_is_retried() {
-    let mut quirks = Quirks::default();
-    quirks.busy_every = 3;
-    quirks.settles = Duration::ZERO;
+    let quirks = Quirks {
+        busy_every: 3,
+        settles: Duration::ZERO,
+        ..Quirks::default()
+    };
     let simulated = Simulated::profile("huawei-sun2000", quirks, shown)
         .await
         .unwrap();
@@ -227,8 +230,10 @@ async fn write_to_a_busy_device_is_retried() {
 async fn battery_control_needs_a_revert_timer_and_writes_only_changes() {
     let timer = 40_137;
     let mode = 40_127;
-    let mut quirks = Quirks::default();
-    quirks.ignores = Some(timer);
+    let mut quirks = Quirks {
+        ignores: Some(timer),
+        ..Quirks::default()
+    };
     let simulated = Simulated::sunspec(&[103, 124], quirks.clone(), shown)
         .await
         .unwrap();

@@ -12,10 +12,12 @@ use wattle_market::units::WattHours;
 const NUMBER: &str = "012345678901";
 
 fn shown() -> Snapshot {
-    let mut snapshot = Snapshot::default();
-    snapshot.identity = Identity::new("", "DTSU666", NUMBER);
-    snapshot.power_w = Some(-15_230);
-    snapshot.clock = Some(1_782_880_215);
+    let mut snapshot = Snapshot {
+        identity: Identity::new("", "DTSU666", NUMBER),
+        power_w: Some(-15_230),
+        clock: Some(1_782_880_215),
+        ..Snapshot::default()
+    };
     for (direction, energy) in [(Direction::Import, 123_456_780), (Direction::Export, 990)] {
         let mut register = Register::new(direction, WattHours(energy));
         register.resolution_wh = 10;

@@ -11,11 +11,13 @@ use wattle_market::units::WattHours;
 
 /// What most simulated devices here show.
 fn shown() -> Snapshot {
-    let mut snapshot = Snapshot::default();
-    snapshot.identity = Identity::new("Huawei", "SUN2000-100KTL-M1", "GR1234567890");
-    snapshot.power_w = Some(-73_512);
-    snapshot.clock = Some(1_780_000_000);
-    snapshot.state = Some("feeding in".to_owned());
+    let mut snapshot = Snapshot {
+        identity: Identity::new("Huawei", "SUN2000-100KTL-M1", "GR1234567890"),
+        power_w: Some(-73_512),
+        clock: Some(1_780_000_000),
+        state: Some("feeding in".to_owned()),
+        ..Snapshot::default()
+    };
     let registers = [
         (Direction::Generation, 123_456_780),
         (Direction::Import, 5_000_010),
@@ -134,10 +136,9 @@ async fn each_sunspec_model_reports_energy_and_power() {
 #[tokio::test]
 async fn sunspec_counter_reports_its_wrap_value() {
     let total = (1 << 32) + 250;
-    let show = move || {
-        let mut snapshot = Snapshot::default();
-        snapshot.registers = vec![Register::new(Direction::Generation, WattHours(total))];
-        snapshot
+    let show = move || Snapshot {
+        registers: vec![Register::new(Direction::Generation, WattHours(total))],
+        ..Snapshot::default()
     };
     let device = Simulated::sunspec(&[103], Quirks::default(), show)
         .await
@@ -195,8 +196,10 @@ async fn device_quirks_are_tolerated() {
 
 #[tokio::test]
 async fn configured_pause_between_requests_avoids_retries() {
-    let mut quirks = Quirks::default();
-    quirks.pause = Duration::from_millis(30);
+    let quirks = Quirks {
+        pause: Duration::from_millis(30),
+        ..Quirks::default()
+    };
     let device = Simulated::profile("huawei-sun2000", quirks, shown)
         .await
         .unwrap();
@@ -213,9 +216,11 @@ async fn configured_pause_between_requests_avoids_retries() {
 #[tokio::test]
 async fn late_response_is_not_mistaken_for_the_next() {
     // Power and both energies have two registers each, so their RTU responses look alike.
-    let mut quirks = Quirks::default();
-    quirks.rtu = true;
-    quirks.slow = Duration::from_millis(260);
+    let quirks = Quirks {
+        rtu: true,
+        slow: Duration::from_millis(260),
+        ..Quirks::default()
+    };
     let device = Simulated::profile("chint-dtsu666", quirks, shown)
         .await
         .unwrap();
@@ -265,10 +270,9 @@ async fn a_sleeping_device_is_an_error_until_it_wakes() {
 
 #[tokio::test]
 async fn sleeping_inverter_reports_its_state_without_energy_or_power() {
-    let show = || {
-        let mut snapshot = Snapshot::default();
-        snapshot.state = Some("asleep".to_owned());
-        snapshot
+    let show = || Snapshot {
+        state: Some("asleep".to_owned()),
+        ..Snapshot::default()
     };
     let device = Simulated::profile("huawei-sun2000", Quirks::default(), show)
         .await
@@ -285,8 +289,10 @@ async fn sleeping_inverter_reports_its_state_without_energy_or_power() {
 
 #[tokio::test]
 async fn concurrent_readers_share_a_single_connection_device() {
-    let mut quirks = Quirks::default();
-    quirks.one_client = true;
+    let quirks = Quirks {
+        one_client: true,
+        ..Quirks::default()
+    };
     let device = Simulated::sunspec(&[103], quirks, shown).await.unwrap();
     let mut readers = JoinSet::new();
     for _ in 0..4 {
@@ -331,8 +337,10 @@ async fn unrecognized_device_error_lists_the_profiles() {
 /// a panic or a hang.
 #[tokio::test]
 async fn corrupt_responses_cause_no_panic_and_errors_give_a_remedy() {
-    let mut quirks = Quirks::default();
-    quirks.damages_every = 1;
+    let quirks = Quirks {
+        damages_every: 1,
+        ..Quirks::default()
+    };
     let device = Simulated::profile("huawei-sun2000", quirks, shown)
         .await
         .unwrap();

@@ -10,9 +10,10 @@ use wattle_devices::{Device, DeviceAddress, Direction, Register, ScanTarget, Sna
 use wattle_market::units::WattHours;
 
 fn shown() -> Snapshot {
-    let mut snapshot = Snapshot::default();
-    snapshot.registers = vec![Register::new(Direction::Import, WattHours(98_760))];
-    snapshot
+    Snapshot {
+        registers: vec![Register::new(Direction::Import, WattHours(98_760))],
+        ..Snapshot::default()
+    }
 }
 
 /// A serial port with a device at it, until it is dropped.
@@ -62,8 +63,10 @@ async fn energy(at: &str, profile: Option<&str>) -> WattHours {
 
 #[tokio::test]
 async fn a_modbus_meter_is_read_at_a_serial_port() {
-    let mut quirks = Quirks::default();
-    quirks.rtu = true;
+    let quirks = Quirks {
+        rtu: true,
+        ..Quirks::default()
+    };
     let port = port(
         Simulated::profile("generic-integer", quirks, shown)
             .await

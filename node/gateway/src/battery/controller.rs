@@ -265,9 +265,10 @@ impl Controller {
         target: Option<Setpoint>,
         is_renewal: bool,
     ) -> Result<(), DeviceError> {
-        let mut options = Control::default();
-        options.allow_no_revert_timer = self.battery.config.allow_no_revert_timer;
-        options.keep_timer = is_renewal && target.is_some_and(|target| !self.needs_timer(target));
+        let options = Control {
+            allow_no_revert_timer: self.battery.config.allow_no_revert_timer,
+            keep_timer: is_renewal && target.is_some_and(|target| !self.needs_timer(target)),
+        };
         let order = target.map(|Setpoint { watts, seconds, .. }| BatteryOrder { watts, seconds });
         let begun = Instant::now();
         let battery = self.battery.name();

@@ -97,10 +97,9 @@ impl Site {
         let device = device.unwrap();
 
         let shared = condition.clone();
-        let measured = move || {
-            let mut shown = Snapshot::default();
-            shown.power_w = snapshot(*shared.lock().unwrap(), true).grid_w;
-            shown
+        let measured = move || Snapshot {
+            power_w: snapshot(*shared.lock().unwrap(), true).grid_w,
+            ..Snapshot::default()
         };
         let is_separate = is_sunspec && !models.contains(&203);
         let meter = is_separate.then(|| Simulated::sunspec(&[203], Quirks::default(), measured));

@@ -277,10 +277,11 @@ impl IntervalEnergy {
 
 /// What remains of the totals of some meters when the others are unknown.
 fn incomplete(reported: ParkTotals) -> ParkTotals {
-    let mut known = ParkTotals::default();
-    known.is_incomplete = true;
-    known.reported_use = reported.used;
-    known
+    ParkTotals {
+        is_incomplete: true,
+        reported_use: reported.used,
+        ..ParkTotals::default()
+    }
 }
 
 /// The park's totals. Those that would reveal a tenant's meter are zero.

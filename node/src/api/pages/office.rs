@@ -274,9 +274,10 @@ async fn waiting_list(context: OfficeContext) -> Page {
     } else {
         context.with_accounts().await?
     };
-    let mut others = waiting::OtherItems::default();
-    others.changes =
-        changes::current(&context.api, None, Some(context.status.log.committed)).await?;
+    let mut others = waiting::OtherItems {
+        changes: changes::current(&context.api, None, Some(context.status.log.committed)).await?,
+        ..waiting::OtherItems::default()
+    };
 
     context
         .page(move |context| {

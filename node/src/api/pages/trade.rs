@@ -52,8 +52,10 @@ pub(super) async fn page(
         next.minus(DeliveryInterval::PER_WEEK),
         next.plus(ORDER_HORIZON_INTERVALS),
     );
-    let mut market = Market::default();
-    market.fills = trades_of(&api, participant, period.into()).await?.trades;
+    let mut market = Market {
+        fills: trades_of(&api, participant, period.into()).await?.trades,
+        ..Market::default()
+    };
     market
         .fills
         .extend(lapsed_of(&api, participant, period.into()).await?.trades);

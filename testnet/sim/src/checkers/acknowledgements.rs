@@ -11,7 +11,7 @@ use wattle_replica::output::Response;
 
 /// The final responses that clients received.
 #[derive(Debug, Default)]
-pub struct Acknowledgements {
+pub(crate) struct Acknowledgements {
     committed: Map<Hash, (u64, Vec<u16>)>,
     refused: Set<Hash>,
 }
@@ -28,7 +28,7 @@ impl Acknowledgements {
     ///
     /// # Errors
     /// If it contradicts an earlier response about the same event.
-    pub fn observe(&mut self, event: Hash, response: &Response) -> Result<(), Failure> {
+    pub(crate) fn observe(&mut self, event: Hash, response: &Response) -> Result<(), Failure> {
         match response {
             Response::Committed { leaf, outcome, .. } => {
                 let told = (*leaf, outcome.clone());
@@ -53,7 +53,7 @@ impl Acknowledgements {
     }
 
     /// How many events were acknowledged.
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.committed.len()
     }
 
@@ -62,7 +62,7 @@ impl Acknowledgements {
     /// # Errors
     /// If an acknowledged event is missing or differs, any event appears twice, or a permanently
     /// rejected event appears.
-    pub fn check_log(&self, leaves: &[Vec<u8>]) -> Result<(), Failure> {
+    pub(crate) fn check_log(&self, leaves: &[Vec<u8>]) -> Result<(), Failure> {
         let mut recorded = Map::new();
         for (index, leaf) in (0u64..).zip(leaves) {
             let Ok(Entry::Event { signed, outcome }) = Entry::decode(leaf) else {

@@ -17,7 +17,7 @@ use wattle_replica::output::SignedHead;
 
 /// What each node has stored, sent and published.
 #[derive(Debug)]
-pub struct Checkpoints {
+pub(crate) struct Checkpoints {
     genesis: Genesis,
     /// All nodes that the park may ever have.
     nodes: Vec<NodeRecord>,
@@ -38,7 +38,7 @@ fn fail(what: String) -> Result<(), Failure> {
 
 impl Checkpoints {
     /// A checker for a park.
-    pub fn new(
+    pub(crate) fn new(
         genesis: &Genesis,
         spares: &[NodeRecord],
         verifier: SignatureVerifier,
@@ -59,7 +59,12 @@ impl Checkpoints {
     /// # Errors
     /// If it is not larger than the node's previous head, or its root differs from the log's. The
     /// root is not checked if the leaves have not been appended yet.
-    pub fn on_stored(&mut self, node: NodeId, head: SignedHead, log: &Log) -> Result<(), Failure> {
+    pub(crate) fn on_stored(
+        &mut self,
+        node: NodeId,
+        head: SignedHead,
+        log: &Log,
+    ) -> Result<(), Failure> {
         if let Some(before) = self
             .stored
             .insert(node, head)
@@ -77,7 +82,7 @@ impl Checkpoints {
     ///
     /// # Errors
     /// If it has stored no head as large, or the checkpoint is not of the log.
-    pub fn on_sent(
+    pub(crate) fn on_sent(
         &self,
         node: NodeId,
         signed: &SignedCheckpoint,
@@ -101,7 +106,7 @@ impl Checkpoints {
     /// # Errors
     /// If it is smaller than the node's previous one, does not match the log, or lacks a quorum of
     /// valid cosignatures.
-    pub fn on_published(
+    pub(crate) fn on_published(
         &mut self,
         node: NodeId,
         size: u64,
@@ -165,7 +170,7 @@ impl Checkpoints {
     }
 
     /// The size that a node published last.
-    pub fn published_by(&self, node: NodeId) -> u64 {
+    pub(crate) fn published_by(&self, node: NodeId) -> u64 {
         self.published.get(&node).copied().unwrap_or(0)
     }
 }

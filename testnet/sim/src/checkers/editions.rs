@@ -11,7 +11,7 @@ use wattle_replica::message::PeerMessage;
 
 /// The edition announcements that each node has received.
 #[derive(Debug)]
-pub struct Editions {
+pub(crate) struct Editions {
     announcement: Vec<u8>,
     /// Receiver and sender.
     received: Set<(NodeId, NodeId)>,
@@ -28,12 +28,12 @@ impl Default for Editions {
 
 impl Editions {
     /// A node starts without any connection.
-    pub fn on_start(&mut self, node: NodeId) {
+    pub(crate) fn on_start(&mut self, node: NodeId) {
         self.received.retain(|(receiver, _)| *receiver != node);
     }
 
     /// A replica is about to handle an input.
-    pub fn on_input(&mut self, replica: &Replica, input: &Input) {
+    pub(crate) fn on_input(&mut self, replica: &Replica, input: &Input) {
         match input {
             Input::PeerMessage { from, bytes }
                 if *bytes == self.announcement && replica.ledger().members().is_in(*from) =>
@@ -51,7 +51,7 @@ impl Editions {
     ///
     /// # Errors
     /// If it has received the edition of one of them.
-    pub fn on_too_old(&self, node: NodeId, peers: &[NodeId]) -> Result<(), Failure> {
+    pub(crate) fn on_too_old(&self, node: NodeId, peers: &[NodeId]) -> Result<(), Failure> {
         match peers
             .iter()
             .find(|peer| self.received.contains(&(node, **peer)))

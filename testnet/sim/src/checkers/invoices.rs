@@ -15,7 +15,7 @@ use wattle_ordered::{Map, Set};
 /// # Errors
 /// If a settlement or month close is repeated or held, or an invoice is missing, duplicated or
 /// different from what was posted to its participant.
-pub fn check(leaves: &[Vec<u8>], due: Option<LocalMonth>) -> Result<(), Failure> {
+pub(crate) fn check(leaves: &[Vec<u8>], due: Option<LocalMonth>) -> Result<(), Failure> {
     let fail = |what| Failure::Correctness {
         checker: "invoices",
         what,

@@ -6,7 +6,7 @@ use wattle_ordered::Map;
 
 /// Who led each term.
 #[derive(Debug, Default)]
-pub struct Leaders {
+pub(crate) struct Leaders {
     by_term: Map<u64, NodeId>,
 }
 
@@ -15,7 +15,7 @@ impl Leaders {
     ///
     /// # Errors
     /// If another one has led it.
-    pub fn observe(&mut self, term: u64, node: NodeId) -> Result<(), Failure> {
+    pub(crate) fn observe(&mut self, term: u64, node: NodeId) -> Result<(), Failure> {
         let leader = *self.by_term.entry(term).or_insert(node);
         if leader != node {
             let what = format!("nodes {leader} and {node} both lead term {term}");
@@ -28,7 +28,7 @@ impl Leaders {
     }
 
     /// Terms that had a leader.
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.by_term.len()
     }
 }

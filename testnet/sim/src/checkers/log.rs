@@ -11,7 +11,7 @@ use wattle_replica::message::Piece;
 
 /// The leaves that any node has appended, and each node's progress since its last start.
 #[derive(Debug)]
-pub struct Log {
+pub(crate) struct Log {
     leaves: Vec<Vec<u8>>,
     hashes: Subtrees,
     tree: Tree,
@@ -42,7 +42,7 @@ impl Log {
     ///
     /// # Errors
     /// If the log never had this root at this size.
-    pub fn on_start(&mut self, node: NodeId, size: u64, root: Hash) -> Result<(), Failure> {
+    pub(crate) fn on_start(&mut self, node: NodeId, size: u64, root: Hash) -> Result<(), Failure> {
         self.sizes.insert(node, size);
         if self.root_at(size) == Some(root) {
             return Ok(());
@@ -58,7 +58,7 @@ impl Log {
     ///
     /// # Errors
     /// If they leave a gap, or another leaf was ever at an index.
-    pub fn on_append(
+    pub(crate) fn on_append(
         &mut self,
         node: NodeId,
         first: u64,
@@ -99,12 +99,12 @@ impl Log {
     }
 
     /// All leaves that any node ever appended.
-    pub fn leaves(&self) -> &[Vec<u8>] {
+    pub(crate) fn leaves(&self) -> &[Vec<u8>] {
         &self.leaves
     }
 
     /// A range of a node's leaves with a proof, as sent to a peer that is catching up.
-    pub fn piece(&self, node: NodeId, first: u64, size: u64, most: u64) -> Option<Piece> {
+    pub(crate) fn piece(&self, node: NodeId, first: u64, size: u64, most: u64) -> Option<Piece> {
         if size > self.size_of(node) || first >= size {
             return None;
         }
@@ -120,18 +120,18 @@ impl Log {
     }
 
     /// The voters at a log size, or `None` if they are still those of the genesis.
-    pub fn voters_at(&self, size: u64) -> Option<&[NodeId]> {
+    pub(crate) fn voters_at(&self, size: u64) -> Option<&[NodeId]> {
         let (_, voters) = self.voters.range(..size).next_back()?;
         Some(voters)
     }
 
     /// The root at a size that some node has reached.
-    pub fn root_at(&self, size: u64) -> Option<Hash> {
+    pub(crate) fn root_at(&self, size: u64) -> Option<Hash> {
         self.roots.get(usize::try_from(size).ok()?).copied()
     }
 
     /// How many leaves a node has appended since it was started.
-    pub fn size_of(&self, node: NodeId) -> u64 {
+    pub(crate) fn size_of(&self, node: NodeId) -> u64 {
         self.sizes.get(&node).copied().unwrap_or(0)
     }
 }

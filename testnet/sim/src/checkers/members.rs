@@ -13,7 +13,7 @@ use wattle_ordered::{Map, Set};
 
 /// The membership according to the leaves read so far.
 #[derive(Debug)]
-pub struct Members {
+pub(crate) struct Members {
     voters: Set<NodeId>,
     learners: Set<NodeId>,
     /// The registrar's latest requested status for each node.
@@ -23,7 +23,7 @@ pub struct Members {
 
 impl Members {
     /// A checker for a park.
-    pub fn new(genesis: &Genesis) -> Members {
+    pub(crate) fn new(genesis: &Genesis) -> Members {
         let voters: Set<NodeId> = genesis.body().nodes.iter().map(|node| node.id).collect();
         Members {
             wanted: voters.iter().map(|id| (*id, NodeStanding::Voter)).collect(),
@@ -38,7 +38,7 @@ impl Members {
     /// # Errors
     /// If the registrar did not request a step, or the recorded voters and learners differ from the
     /// previous ones by anything but that step.
-    pub fn read(&mut self, leaves: &[Vec<u8>]) -> Result<(), Failure> {
+    pub(crate) fn read(&mut self, leaves: &[Vec<u8>]) -> Result<(), Failure> {
         for (index, leaf) in leaves.iter().enumerate().skip(self.read) {
             self.read = index + 1;
             match Entry::decode(leaf) {

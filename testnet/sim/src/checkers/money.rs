@@ -7,7 +7,7 @@ use wattle_state::ledger::Ledger;
 ///
 /// # Errors
 /// If money was made or lost.
-pub fn check(ledger: &Ledger) -> Result<(), Failure> {
+pub(crate) fn check(ledger: &Ledger) -> Result<(), Failure> {
     let balances = ledger
         .state()
         .accounts

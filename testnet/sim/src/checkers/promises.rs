@@ -10,7 +10,7 @@ use wattle_ordered::{Map, Set};
 
 /// Promises that nodes have stored, and what the log has recorded of them.
 #[derive(Debug, Default)]
-pub struct Promises {
+pub(crate) struct Promises {
     promised: Map<Hash, (PublicKey, u64)>,
     /// Who has promised each event.
     by: Map<Hash, Set<NodeId>>,
@@ -20,7 +20,7 @@ pub struct Promises {
 
 impl Promises {
     /// A node stores a promise.
-    pub fn on_promised(&mut self, node: NodeId, event: &[u8]) {
+    pub(crate) fn on_promised(&mut self, node: NodeId, event: &[u8]) {
         let event = SignedEvent::parse(event).expect("only events that decode are promised");
         let body = event.body();
         self.promised
@@ -29,14 +29,14 @@ impl Promises {
     }
 
     /// Whether some node has promised an event that is not in the log as read so far.
-    pub fn is_open(&self, event: &Hash) -> bool {
+    pub(crate) fn is_open(&self, event: &Hash) -> bool {
         self.promised
             .get(event)
             .is_some_and(|place| !self.is_recorded(place))
     }
 
     /// Reads the leaves that were appended since the last time.
-    pub fn read(&mut self, leaves: &[Vec<u8>]) {
+    pub(crate) fn read(&mut self, leaves: &[Vec<u8>]) {
         for leaf in &leaves[self.read..] {
             if let Ok(Entry::Event { signed, .. }) = Entry::decode(leaf) {
                 let event = SignedEvent::parse(&signed).expect("the log records what decodes");
@@ -49,7 +49,7 @@ impl Promises {
 
     /// An event promised by one of `nodes` whose sequence number is not recorded yet. Promises by
     /// removed nodes do not count, because they cannot forward events.
-    pub fn any_open(&self, nodes: &Set<NodeId>) -> Option<Hash> {
+    pub(crate) fn any_open(&self, nodes: &Set<NodeId>) -> Option<Hash> {
         let mut open = self.promised.iter().filter(|(event, place)| {
             let stays = !self.by[*event].is_disjoint(nodes);
             stays && !self.is_recorded(place)

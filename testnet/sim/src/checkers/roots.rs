@@ -8,7 +8,7 @@ use wattle_replica::Replica;
 
 /// The size at which each replica was last checked.
 #[derive(Debug, Default)]
-pub struct Roots {
+pub(crate) struct Roots {
     last_sizes: Map<NodeId, u64>,
 }
 
@@ -17,7 +17,7 @@ impl Roots {
     ///
     /// # Errors
     /// If its root does not match the leaves that were appended.
-    pub fn observe(&mut self, replica: &Replica, log: &Log) -> Result<(), Failure> {
+    pub(crate) fn observe(&mut self, replica: &Replica, log: &Log) -> Result<(), Failure> {
         let node = replica.node();
         let size = replica.ledger().size();
         if self.last_sizes.insert(node, size) == Some(size) {
@@ -42,7 +42,7 @@ impl Roots {
     ///
     /// # Errors
     /// If two of them differ.
-    pub fn compare_states(replicas: &[&Replica]) -> Result<(), Failure> {
+    pub(crate) fn compare_states(replicas: &[&Replica]) -> Result<(), Failure> {
         let mut first = None;
         for replica in replicas {
             let root = replica.ledger().state().clone().root();

@@ -9,7 +9,7 @@ use wattle_ordered::Map;
 ///
 /// # Errors
 /// If a leaf does not decode or a key's sequence does not go on from the last.
-pub fn check(leaves: &[Vec<u8>]) -> Result<(), Failure> {
+pub(crate) fn check(leaves: &[Vec<u8>]) -> Result<(), Failure> {
     let fail = |what| {
         Err(Failure::Correctness {
             checker: "sequences",

@@ -90,10 +90,9 @@ async fn start(
     args: &DevicesArgs,
     storage: &Arc<Storage>,
 ) -> Result<Vec<(Simulated, &'static str)>, DeviceError> {
-    let at = |place: u16| {
-        let mut quirks = Quirks::default();
-        quirks.port = args.port + place;
-        quirks
+    let at = |place: u16| Quirks {
+        port: args.port + place,
+        ..Quirks::default()
     };
     let mut inverter = at(0);
     if !args.easy {
@@ -184,10 +183,12 @@ fn snapshot(maker: &str, model: &str, serial: &str, counters: &[Counter]) -> Sna
     let now = since.map_or(0, |since| {
         i64::try_from(since.as_secs()).unwrap_or(i64::MAX)
     });
-    let mut snapshot = Snapshot::default();
-    snapshot.identity = Identity::new(maker, model, serial);
-    snapshot.power_w = counters.first().map(|counter| counter.power_w);
-    snapshot.clock = Some(now);
+    let mut snapshot = Snapshot {
+        identity: Identity::new(maker, model, serial),
+        power_w: counters.first().map(|counter| counter.power_w),
+        clock: Some(now),
+        ..Snapshot::default()
+    };
     for counter in counters {
         let at = |time: i64| {
             let counted = (time - BASE_S) * counter.power_w.abs() / HOUR_S;

@@ -12,7 +12,7 @@ use crate::harness::profile::MeterKind;
 /// The energy of each interval in `range`, with gaps estimated. `readings` must lie in the range
 /// and be sorted by interval.
 #[must_use]
-pub fn filled(
+pub(crate) fn filled(
     kind: MeterKind,
     readings: &[(DeliveryInterval, i64)],
     range: Range<DeliveryInterval>,

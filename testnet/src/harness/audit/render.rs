@@ -122,7 +122,7 @@ impl Audit {
 
     /// The verifier's findings, a line each.
     #[must_use]
-    pub fn verdict(&self) -> String {
+    pub(crate) fn verdict(&self) -> String {
         let mut text = String::from("Offline verification\n");
         for claim in &self.claims {
             let entry = claim

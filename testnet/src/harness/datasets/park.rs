@@ -13,7 +13,7 @@ use crate::harness::profile::RatedPower;
 use crate::harness::strategy::Strategy;
 
 /// The five buildings, each of which runs a node.
-pub const BUILDINGS: [(BuildingId, &str); 5] = [
+pub(crate) const BUILDINGS: [(BuildingId, &str); 5] = [
     (BuildingId(1), "Mill Hall"),
     (BuildingId(2), "Data Hall"),
     (BuildingId(3), "Office Court"),
@@ -54,7 +54,7 @@ pub struct Tenant {
 impl Tenant {
     /// The rated powers of the tenant's meters.
     #[must_use]
-    pub fn rated_power(&self) -> RatedPower {
+    pub(crate) fn rated_power(&self) -> RatedPower {
         let battery_watts = self.battery.map_or(0, |battery| battery.power_watts);
         RatedPower {
             load_watts: self.load.rated_kilowatts * 1_000,

@@ -9,7 +9,7 @@ use jiff::civil::Date;
 use wattle_market::units::WattHours;
 
 /// Quarter hours in a day. Neither bundled span contains a change of the clock.
-pub const INTERVALS_PER_DAY: usize = 96;
+pub(crate) const INTERVALS_PER_DAY: usize = 96;
 
 /// The integer that represents 1.0 per unit in [`Span::column`]. The data has five decimals.
 pub const ONE_PER_UNIT: i64 = 100_000;
@@ -46,7 +46,7 @@ impl Span {
 
     /// How many days after the first `day` is, if the span contains it.
     #[must_use]
-    pub fn day_offset(&self, day: Date) -> Option<usize> {
+    pub(crate) fn day_offset(&self, day: Date) -> Option<usize> {
         let elapsed = self.first_day.until(day).ok()?.get_days();
         usize::try_from(elapsed)
             .ok()
@@ -55,7 +55,7 @@ impl Span {
 
     /// The last day of the span.
     #[must_use]
-    pub fn last_day(&self) -> Date {
+    pub(crate) fn last_day(&self) -> Date {
         let days = i64::try_from(self.days).expect("a span has a few days") - 1;
         self.first_day.saturating_add(jiff::Span::new().days(days))
     }
@@ -66,7 +66,7 @@ impl Span {
 /// # Panics
 /// If the bundled files do not have the form that SOURCE.md states: they are part of the program.
 #[must_use]
-pub fn spans() -> Vec<Span> {
+pub(crate) fn spans() -> Vec<Span> {
     [WINTER, SUMMER]
         .map(|text| read(text).expect("the bundled extract is well formed"))
         .into()

@@ -36,7 +36,7 @@ pub struct NodeProcess {
 
 impl NodeProcess {
     /// The process ID, while it runs.
-    pub fn pid(&self) -> Option<u32> {
+    pub(crate) fn pid(&self) -> Option<u32> {
         self.child().as_ref().map(Process::pid)
     }
 
@@ -103,7 +103,7 @@ impl NodeProcess {
 
     /// Whether it was started and not stopped or killed since.
     #[must_use]
-    pub fn is_started(&self) -> bool {
+    pub(crate) fn is_started(&self) -> bool {
         self.child().is_some()
     }
 
@@ -168,26 +168,26 @@ impl NodeProcess {
 
     /// Peak resident memory in kilobytes, if available.
     #[must_use]
-    pub fn peak_memory_kb(&self) -> Option<u64> {
+    pub(crate) fn peak_memory_kb(&self) -> Option<u64> {
         status_kb(self.pid()?, "VmHWM:")
     }
 
     /// Current resident memory in kilobytes, if available.
     #[must_use]
-    pub fn memory_kb(&self) -> Option<u64> {
+    pub(crate) fn memory_kb(&self) -> Option<u64> {
         status_kb(self.pid()?, "VmRSS:")
     }
 
     /// The number of open files and sockets, if available.
     #[must_use]
-    pub fn open_files(&self) -> Option<usize> {
+    pub(crate) fn open_files(&self) -> Option<usize> {
         let pid = self.pid()?;
         Some(fs::read_dir(format!("/proc/{pid}/fd")).ok()?.count())
     }
 
     /// CPU time used so far, if available.
     #[must_use]
-    pub fn processor_time(&self) -> Option<Duration> {
+    pub(crate) fn processor_time(&self) -> Option<Duration> {
         processor_time(self.pid()?)
     }
 
@@ -204,7 +204,7 @@ impl NodeProcess {
     ///
     /// # Errors
     /// If the process cannot be stopped.
-    pub fn pause(&self) -> anyhow::Result<()> {
+    pub(crate) fn pause(&self) -> anyhow::Result<()> {
         self.signal(Signal::STOP)
     }
 
@@ -212,7 +212,7 @@ impl NodeProcess {
     ///
     /// # Errors
     /// If the node is not running.
-    pub fn resume(&self) -> anyhow::Result<()> {
+    pub(crate) fn resume(&self) -> anyhow::Result<()> {
         self.signal(Signal::CONT)
     }
 

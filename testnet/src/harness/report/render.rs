@@ -21,7 +21,7 @@ impl Report {
 
     /// What each tenant generated, used and traded, in kWh.
     #[must_use]
-    pub fn energy_table(&self, profile: &ParkProfile) -> Table {
+    pub(crate) fn energy_table(&self, profile: &ParkProfile) -> Table {
         let columns: &[Column<PointFigures>] = &[
             ("Generated", |point| point.generated.0),
             ("Used", |point| point.used.0),
@@ -44,7 +44,7 @@ impl Report {
 
     /// What each tenant paid and saved, in yuan.
     #[must_use]
-    pub fn money_table(&self, profile: &ParkProfile) -> Table {
+    pub(crate) fn money_table(&self, profile: &ParkProfile) -> Table {
         let columns: &[Column<PointFigures>] = &[
             ("Paid", |point| point.paid.0),
             ("Grid alone", |point| point.grid_alone.0),
@@ -59,7 +59,7 @@ impl Report {
 
     /// The park's totals, a line each.
     #[must_use]
-    pub fn totals(&self) -> String {
+    pub(crate) fn totals(&self) -> String {
         let used = self.total(|point| point.used);
         let generated = self.total(|point| point.generated);
         let mut text = String::new();

@@ -12,7 +12,7 @@ use thiserror::Error;
 use wattle_market::order::Side;
 
 /// Greatest number of operations of a file: 2²⁶, one gibibyte.
-pub const OPERATIONS_MAX: usize = 1 << 26;
+pub(crate) const OPERATIONS_MAX: usize = 1 << 26;
 
 const HEADER: usize = 16;
 const RECORD: usize = 16;
@@ -203,7 +203,7 @@ impl Workload {
     }
 
     /// The highest id of an order.
-    pub fn id_max(&self) -> u32 {
+    pub(crate) fn id_max(&self) -> u32 {
         let ids = self.operations.iter().map(|operation| operation.id);
         ids.max().unwrap_or_default()
     }

@@ -28,7 +28,7 @@ const P2P_PORT: u16 = 9080;
 
 /// Replaces this process with `command` in a new network namespace. Returns only if that is
 /// impossible, because the user is not root or iproute2 or util-linux is missing.
-pub fn enter(mut command: Vec<OsString>) {
+pub(crate) fn enter(mut command: Vec<OsString>) {
     let own = ["--net", "--mount", "--"];
     let probe = Command::new("unshare")
         .args(own)

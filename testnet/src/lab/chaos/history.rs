@@ -8,7 +8,7 @@ use wattle_formats::hash::Hash;
 
 /// A write that was answered.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Write {
+pub(crate) struct Write {
     /// The event's hash.
     pub event: Hash,
     /// When the client began, in microseconds of one clock.
@@ -23,7 +23,7 @@ pub struct Write {
 ///
 /// # Errors
 /// If two writes are out of order, or have the same position.
-pub fn check(writes: &[Write]) -> Result<(), String> {
+pub(crate) fn check(writes: &[Write]) -> Result<(), String> {
     let mut by_leaf: Vec<&Write> = writes.iter().collect();
     by_leaf.sort_by_key(|write| write.leaf);
     if let Some(pair) = by_leaf.windows(2).find(|pair| pair[0].leaf == pair[1].leaf) {

@@ -57,7 +57,7 @@ impl Forger {
     /// The mutation of the partial export for a seed. `None` if nothing changed, or if the result
     /// is the valid full export.
     #[must_use]
-    pub fn forge_part(&self, seed: u64) -> Option<ForgedExport> {
+    pub(crate) fn forge_part(&self, seed: u64) -> Option<ForgedExport> {
         let mut rng = SplitMix64::from_seed(seed);
         let honest = &self.part.files;
         let doctored = match rng.below(4) {

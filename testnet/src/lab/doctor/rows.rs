@@ -19,7 +19,7 @@ impl Forger {
     /// # Panics
     /// If the honest state cannot be read.
     #[must_use]
-    pub fn forge_rows(&self, seed: u64) -> Option<ForgedExport> {
+    pub(crate) fn forge_rows(&self, seed: u64) -> Option<ForgedExport> {
         let honest = &self.part.files;
         let rows = |bytes: &[u8]| -> Vec<Row> {
             let ledger = Ledger::restore(bytes, SignatureCheck::AlreadyVerified);

@@ -17,7 +17,7 @@ use super::{Files, ForgedExport, Forger, SplitMix64, is_failed_or_newer};
 
 /// A tampered view, and the check that must fail (any check if `None`).
 #[derive(Debug)]
-pub struct ForgedView {
+pub(crate) struct ForgedView {
     /// What was done, and the result.
     pub doctored: ForgedExport,
     /// What must fail.
@@ -33,7 +33,7 @@ impl Forger {
     /// # Panics
     /// If there is no such participant, or the export cannot be read.
     #[must_use]
-    pub fn view(&self, participant: ParticipantId) -> Files {
+    pub(crate) fn view(&self, participant: ParticipantId) -> Files {
         self.view_of(&self.files, participant)
     }
 
@@ -49,13 +49,13 @@ impl Forger {
 
     /// The verifier's report on a view.
     #[must_use]
-    pub fn judge_view(&self, view: &Files) -> ViewReport {
+    pub(crate) fn judge_view(&self, view: &Files) -> ViewReport {
         verify_view(view, &self.policy, &mut |_| {})
     }
 
     /// Whether a tampered view fails the expected check.
     #[must_use]
-    pub fn is_view_found(&self, view: &ForgedView) -> bool {
+    pub(crate) fn is_view_found(&self, view: &ForgedView) -> bool {
         let report = self.judge_view(&view.doctored.files);
         let failed: Vec<&str> = report
             .report
@@ -72,7 +72,7 @@ impl Forger {
 
     /// The tampered view for a seed. `None` if the mutation did not apply, or gave a true view.
     #[must_use]
-    pub fn forge_view(&self, seed: u64) -> Option<ForgedView> {
+    pub(crate) fn forge_view(&self, seed: u64) -> Option<ForgedView> {
         let mut rng = SplitMix64::from_seed(seed);
         let count = self.participants().len();
         let participant = self.participants()[rng.below(count)];

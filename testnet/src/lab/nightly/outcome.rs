@@ -45,7 +45,7 @@ struct NetResults {
 }
 
 /// The results of a simulated day.
-pub struct DayOutcome {
+pub(crate) struct DayOutcome {
     files: Files,
     policy: Policy,
     standing: NetResults,

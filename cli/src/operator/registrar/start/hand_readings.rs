@@ -98,13 +98,12 @@ impl HandReadings {
 }
 
 fn change(args: &StartArgs, park: &Park<'_>) -> RuleChange {
-    let mut change = RuleChange::default();
-    change.day = args.reading_day;
-    change.pool = args.hand_read_pool.map(|switch| match switch {
-        Switch::On => HandReadPool::Bounded,
-        Switch::Off => HandReadPool::Excluded,
-    });
-    change.is_new_park =
-        park.genesis.billing().is_some() && park.status.edition.park < RECORD_EDITION;
-    change
+    RuleChange {
+        day: args.reading_day,
+        pool: args.hand_read_pool.map(|switch| match switch {
+            Switch::On => HandReadPool::Bounded,
+            Switch::Off => HandReadPool::Excluded,
+        }),
+        is_new_park: park.genesis.billing().is_some() && park.status.edition.park < RECORD_EDITION,
+    }
 }

@@ -297,7 +297,6 @@ fn input_name(input: YearlyInput) -> String {
         YearlyInput::Certificates => tr!("purchased national GECs"),
         YearlyInput::OtherEnergy => tr!("other energy"),
         YearlyInput::OtherEmissions => tr!("other emissions"),
-        _ => tr!("an item that this version does not recognize"),
     }
 }
 

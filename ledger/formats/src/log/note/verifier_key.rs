@@ -133,7 +133,7 @@ impl VerifierKey {
     ///
     /// # Errors
     /// As [`FromStr`], except for [`VerifierKeyError::UnknownType`].
-    pub fn of_any_type(text: &str) -> Result<Self, VerifierKeyError> {
+    pub(crate) fn of_any_type(text: &str) -> Result<Self, VerifierKeyError> {
         let Err(VerifierKeyError::UnknownType(kind)) = text.parse::<Self>() else {
             return text.parse();
         };

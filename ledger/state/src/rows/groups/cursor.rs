@@ -76,7 +76,7 @@ impl<'a, K: GroupedKey, V> RowCursor<'a, K, V> {
 }
 
 /// Mutable access to one owner's rows, without repeated owner lookups.
-pub struct OwnerRows<'a, K: GroupedKey, V> {
+pub(crate) struct OwnerRows<'a, K: GroupedKey, V> {
     pub(super) owner: K::Owner,
     pub(super) groups: &'a mut Vec<Group<V>>,
     pub(super) changed: &'a mut Changes<GroupKey<K>>,
@@ -84,13 +84,13 @@ pub struct OwnerRows<'a, K: GroupedKey, V> {
 
 impl<K: GroupedKey, V> OwnerRows<'_, K, V> {
     /// Locates a key, which must belong to this owner.
-    pub fn place(&self, key: K) -> RowCursor<'_, K, V> {
+    pub(crate) fn place(&self, key: K) -> RowCursor<'_, K, V> {
         self.check(&key);
         RowCursor::of(key, self.groups)
     }
 
     /// Sets a row of the owner.
-    pub fn insert(&mut self, key: K, value: V) {
+    pub(crate) fn insert(&mut self, key: K, value: V) {
         self.check(&key);
         put(self.groups, self.changed, key, value);
     }

@@ -22,7 +22,7 @@ pub trait GroupedKey: Ord + Copy {
 /// The number of point IDs per group.
 const POINTS_PER_GROUP: u64 = 64;
 /// The number of a key's outcomes per group.
-pub const OUTCOMES_TOGETHER: u64 = 16;
+pub(crate) const OUTCOMES_TOGETHER: u64 = 16;
 
 /// Splits a number into a group number and a position, for groups of size `together`.
 fn part(number: u64, together: u64) -> (u64, u8) {

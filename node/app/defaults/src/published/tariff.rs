@@ -77,7 +77,7 @@ impl PublishedTariff {
     }
 
     /// Whether another tariff has the same time-of-use periods, as another month's table would.
-    pub fn has_periods_of(&self, other: &CalendarTariff) -> bool {
+    pub(crate) fn has_periods_of(&self, other: &CalendarTariff) -> bool {
         let end = |range: &PriceRange| range.until_quarter;
         ranges(&self.prices).map(end).eq(ranges(other).map(end))
     }

@@ -168,16 +168,16 @@ fn figures(row: &ConvertedRow<'_>, rent: &[usize], conversion: &Conversion<'_>) 
     let period = &conversion.period;
     let since = row.point.map(|point| point.from).or(row.answers.from);
 
-    let mut figures = ComparedFigures::default();
-    figures.amount = sum(SheetRole::Amount).map(|total| total - sums::of_columns(row.source, rent));
-    figures.energy = row.values.energy.map(|it| it.0.into()).or(row.energy);
-    figures.energy_charge = sum(SheetRole::EnergyAmount);
-    figures.demand = sum(SheetRole::CapacityAmount);
-    figures.shared = sum(SheetRole::SharedAmount);
-    figures.fee = sum(SheetRole::Fee);
-    figures.has_no_price = row.values.price.is_none() && row.source.band_prices.is_empty();
-    figures.is_prorated = row.status == RowStatus::Former
-        || since.is_some_and(|since| period.first < since)
-        || registers::closing_time(row, period, conversion.park) < period.read_at;
-    figures
+    ComparedFigures {
+        amount: sum(SheetRole::Amount).map(|total| total - sums::of_columns(row.source, rent)),
+        energy: row.values.energy.map(|it| it.0.into()).or(row.energy),
+        energy_charge: sum(SheetRole::EnergyAmount),
+        demand: sum(SheetRole::CapacityAmount),
+        shared: sum(SheetRole::SharedAmount),
+        fee: sum(SheetRole::Fee),
+        has_no_price: row.values.price.is_none() && row.source.band_prices.is_empty(),
+        is_prorated: row.status == RowStatus::Former
+            || since.is_some_and(|since| period.first < since)
+            || registers::closing_time(row, period, conversion.park) < period.read_at,
+    }
 }

@@ -10,8 +10,8 @@ mod questions;
 mod restart;
 mod setup;
 
+pub use opening::Opening;
 pub(crate) use opening::billed_from_zero;
-pub use opening::{MissingOpening, Opening};
 pub use questions::{Answers, LastRegister, Question, Subject, questions};
 
 use tr::tr;

@@ -63,9 +63,11 @@ pub(crate) fn misplaced_energy(
     }
 
     let shortest = (0..BANDS).min_by_key(|band| excess(*band))?;
-    let mut misplaced = MisplacedEnergy::default();
-    misplaced.energy = WattHours(narrow((0..BANDS).map(|band| excess(band).max(0)).sum()));
-    misplaced.amount = Money(narrow(amount));
+    let mut misplaced = MisplacedEnergy {
+        energy: WattHours(narrow((0..BANDS).map(|band| excess(band).max(0)).sum())),
+        amount: Money(narrow(amount)),
+        ..MisplacedEnergy::default()
+    };
     misplaced.shortest.band = shortest as u8;
     misplaced.shortest.bought = WattHours(narrow(bought[shortest]));
     misplaced.shortest.metered = WattHours(narrow(metered[shortest]));

@@ -68,7 +68,10 @@ pub fn unconfirmed(count: usize) -> Option<Doubt> {
 
 /// Doubts a correction if a note that cannot be recalculated may already compensate for the error.
 /// `directory` names the place where earlier versions kept the inputs of corrections.
-pub fn undeducted<'a>(notes: impl IntoIterator<Item = &'a Note>, directory: &str) -> Option<Doubt> {
+pub(crate) fn undeducted<'a>(
+    notes: impl IntoIterator<Item = &'a Note>,
+    directory: &str,
+) -> Option<Doubt> {
     let is_energy = |kind| !matches!(kind, LineKind::Fee | LineKind::LateFee | LineKind::WriteOff);
     let note = notes
         .into_iter()

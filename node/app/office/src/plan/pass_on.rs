@@ -24,8 +24,9 @@ use crate::{Park, Records};
 pub(crate) use capacity::{has_stated_ratings, is_exempt, paying_for_assumed};
 use costs::{Bearer, ChosenBill, Cost};
 pub use findings::findings;
+pub(crate) use prices::can_bill_at_prices;
+pub use prices::has_trades;
 pub(crate) use prices::tariff_prices;
-pub use prices::{can_bill_at_prices, has_trades};
 
 /// The office's choices from a month on. An omitted one stays as it is.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -217,7 +218,7 @@ pub(crate) fn follow_up(
 }
 
 /// The landlord's points that use energy in a month, and can therefore be common areas.
-pub fn common_areas(month: LocalMonth, park: Park<'_>) -> Vec<&Point> {
+pub(crate) fn common_areas(month: LocalMonth, park: Park<'_>) -> Vec<&Point> {
     let mut all = shared_energy::candidates(month, park);
     all.retain(|it| !capacity::only_generates(it, park));
     all

@@ -100,7 +100,7 @@ impl PaymentRequest {
 }
 
 /// Describes the deposits with a number, for [`PaymentRequest::earlier_uses`].
-pub fn deposits_numbered(reference: &str, customers: &[Customer]) -> Vec<String> {
+pub(crate) fn deposits_numbered(reference: &str, customers: &[Customer]) -> Vec<String> {
     let all = customers
         .iter()
         .flat_map(|customer| customer.payments().map(move |it| (customer, it)));
@@ -248,7 +248,7 @@ pub fn correction(
 
 /// The treasurer's action that brings an account's opening balance to `balance`, unless it is there
 /// already. A debt is negative.
-pub fn opening_balance(
+pub(crate) fn opening_balance(
     (participant, balance): (ParticipantId, Money),
     account: Option<&Customer>,
     park: Park<'_>,

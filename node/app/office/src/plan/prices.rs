@@ -199,7 +199,7 @@ pub fn review_cost(cost: Money, size: i64) -> Option<Doubt> {
 }
 
 /// Compares an uplift on the utility's price with the legal limit, both in basis points.
-pub fn review_uplift(uplift: u32, limit: u32) -> Option<Doubt> {
+pub(crate) fn review_uplift(uplift: u32, limit: u32) -> Option<Doubt> {
     let [shown, allowed] = [uplift, limit].map(|it| shown::percent(i128::from(it)));
     let text = tr!(
         "an uplift of {0} exceeds the limit of {1} (--limit)",
@@ -264,7 +264,7 @@ pub fn export_below(wanted: Price, lowest: Price) -> Price {
 }
 
 /// The smallest difference between the retail and feed-in prices under spot terms.
-pub fn least_spread(terms: &SpotTerms) -> Price {
+pub(crate) fn least_spread(terms: &SpotTerms) -> Price {
     let spread = |market| Price(terms.retail.price(market).0 - terms.feed_in.price(market).0);
     spread(terms.floor).min(spread(terms.cap))
 }

@@ -123,7 +123,7 @@ pub fn calculate<'a>(
 
 impl Replacement {
     /// The whole of it as one plan, for a page or `wattle sign`.
-    pub fn into_plan(self) -> Plan {
+    pub(crate) fn into_plan(self) -> Plan {
         let mut plan = self.correction.into_plan();
         if !self.overwritten.is_empty() {
             let text = tr!(

@@ -127,7 +127,7 @@ pub fn convert(
 }
 
 /// Stops time-of-use registers that are mistyped or would be ignored.
-pub fn check_bands(meter: &InstalledMeter, read: &BillingRead) -> Result<(), Problem> {
+pub(crate) fn check_bands(meter: &InstalledMeter, read: &BillingRead) -> Result<(), Problem> {
     let (id, Some(bands)) = (meter.meter, read.bands) else {
         return Ok(());
     };

@@ -177,7 +177,7 @@ pub fn registers(series: &Series) -> impl Iterator<Item = (DeliveryInterval, i64
 }
 
 /// The highest register of each month, times the ratio. Main meters have no demand charge.
-pub fn by_month(
+pub(crate) fn by_month(
     registers: impl IntoIterator<Item = impl Into<DemandRegister>>,
     meter: MeterId,
     park: Park<'_>,

@@ -373,11 +373,10 @@ mod tests {
             map: vec![("Hall 3".to_owned(), 17), ("pv 3".to_owned(), 4)],
             ..Mapping::default()
         };
-        let series = |name: &str, kind| {
-            let mut series = Series::default();
-            series.meter = Some(name.to_owned());
-            series.kind = kind;
-            series
+        let series = |name: &str, kind| Series {
+            meter: Some(name.to_owned()),
+            kind,
+            ..Series::default()
         };
         let load = Some(MeterKind::Load);
         assert_eq!(named(&series("Hall 3", load), &mapping), Some(MeterId(17)));

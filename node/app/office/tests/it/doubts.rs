@@ -376,7 +376,6 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
                 pick("1001", "1003")
             ))
         }
-        _ => panic!("{code:?} has no case"),
     })
 }
 

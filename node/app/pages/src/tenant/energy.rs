@@ -62,7 +62,6 @@ pub fn energy(page: &Energy) -> Content {
     let battery = Saved {
         storage: usage.battery,
         milligrams_per_kwh: page.milligrams_per_kwh,
-        ..Saved::default()
     };
     let body = html! {
         (heading(&tr!("Energy"), &page.name, html! {

@@ -12,7 +12,7 @@ pub use crate::checks::problem::Problem;
 /// Less free disk space than this is reported as a fault. A node stops when its disk is full.
 pub const FREE_BYTES_MIN: u64 = 1024 * 1024 * 1024;
 /// A certificate that expires in fewer days should be renewed.
-pub const CERTIFICATE_DAYS_MIN: i64 = 60;
+pub(crate) const CERTIFICATE_DAYS_MIN: i64 = 60;
 const DAY_MS: i64 = 24 * 3_600_000;
 
 /// The faults that one node's answers show, without missing precautions; `now` is real time.
@@ -28,7 +28,7 @@ pub fn all(status: &Status, registry: &Registry, now: Timestamp) -> Vec<Problem>
 }
 
 /// The days until a time, rounded down. Negative once it has passed.
-pub fn days_until(ends: Timestamp, now: Timestamp) -> i64 {
+pub(crate) fn days_until(ends: Timestamp, now: Timestamp) -> i64 {
     let [ends, now] = [ends, now].map(|time| i64::try_from(time.0).unwrap_or(i64::MAX));
     ends.saturating_sub(now).div_euclid(DAY_MS)
 }
@@ -39,7 +39,7 @@ pub fn contradiction(status: &Status) -> Option<Problem> {
 }
 
 /// Nodes have different ledgers, as `what` describes.
-pub fn divergence(what: String) -> Problem {
+pub(crate) fn divergence(what: String) -> Problem {
     Problem::new(
         what,
         tr!(

@@ -85,11 +85,13 @@ impl Bill {
     }
 
     fn set_footprint(&mut self, used: i128, green: WattHours, purchased: i128) {
-        let mut total = Day::default();
-        total.used = WattHours(narrow(used));
-        total.green = green;
-        total.grid = WattHours(narrow(purchased));
-        total.co2_ug = Some(narrow(purchased * self.factor));
+        let mut total = Day {
+            used: WattHours(narrow(used)),
+            green,
+            grid: WattHours(narrow(purchased)),
+            co2_ug: Some(narrow(purchased * self.factor)),
+            ..Day::default()
+        };
         // One hand-read meter, even a deducted one, makes each interval of its point an estimate.
         if self.meters().any(is_mostly_estimated) {
             total.unmeasured = total.used;

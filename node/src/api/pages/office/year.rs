@@ -57,9 +57,10 @@ pub(super) async fn page(
         return downloads::attachment(&sheet, &format!("year-{}", year.year), format);
     }
 
-    let mut today = Today::default();
-    today.debts = debts;
-    today.offline_meters = alerts::offline_meters(&api).await?.len();
+    let today = Today {
+        debts,
+        offline_meters: alerts::offline_meters(&api).await?.len(),
+    };
     Ok(render_page(&api, &asked, Part::Mine, || {
         view::page(&year, years, &today)
     }))

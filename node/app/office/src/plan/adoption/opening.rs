@@ -31,7 +31,7 @@ pub enum Opening {
 
 /// A meter that has no register in the ledger, apart from the 0 that stands for a blank cell.
 #[derive(Debug, Clone)]
-pub struct MissingOpening {
+pub(crate) struct MissingOpening {
     /// The meter.
     pub meter: MeterId,
     /// What the device shows, and since when the meter is billed.

@@ -26,7 +26,7 @@ const FLAT_CHARGES_PERCENT_MAX: i128 = 15;
 
 /// Whether a month's prices can come from its utility bill. Spot and average prices have their own
 /// formulas.
-pub fn can_bill_at_prices(month: LocalMonth, park: Park<'_>) -> bool {
+pub(crate) fn can_bill_at_prices(month: LocalMonth, park: Park<'_>) -> bool {
     let registry = park.registry;
     let last = billed_period(month, park).last;
     let is_spot = registry.spot.iter().any(|it| it.at(last).is_some());

@@ -164,9 +164,10 @@ impl ChangeLog {
             .iter()
             .filter(|it| comparison.has_ended(it.month));
 
-        let mut report = ChangeReport::default();
-        report.months = ended.filter_map(|it| comparison.item(it)).collect();
-        report
+        ChangeReport {
+            months: ended.filter_map(|it| comparison.item(it)).collect(),
+            ..ChangeReport::default()
+        }
     }
 
     /// A payee's bills and changes since its last payout.
@@ -371,9 +372,11 @@ impl<'a> Comparison<'a> {
             .unwrap_or(&empty);
         let points = Vec::from_iter(self.points_of(participant));
 
-        let mut bill = ComparedBill::default();
-        bill.participant = participant;
-        bill.amount = account.total;
+        let mut bill = ComparedBill {
+            participant,
+            amount: account.total,
+            ..ComparedBill::default()
+        };
         // The changes that somebody chose, as opposed to prices that follow the utility bill.
         let mut chosen = Vec::new();
         for logged in changes

@@ -16,8 +16,10 @@ fn reading_day(office: &Office) -> u8 {
 }
 
 pub(crate) fn set_reading_day(office: &mut Office, day: u8) {
-    let mut change = RuleChange::default();
-    change.day = Some(day);
+    let change = RuleChange {
+        day: Some(day),
+        ..RuleChange::default()
+    };
     let rules = office.at_counter(|park, records| change.rules(&records.billing().unwrap(), park));
     for rule in rules.unwrap() {
         office.submit(rule.action());

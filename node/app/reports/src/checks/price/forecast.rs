@@ -113,7 +113,7 @@ impl PoolHistory {
 
     /// The settled intervals that had the same time of day and the same grid prices as `at`, each
     /// with the pool's price if it traded.
-    pub fn comparable(
+    pub(crate) fn comparable(
         &self,
         at: DeliveryInterval,
         registry: &Registry,

@@ -108,8 +108,10 @@ impl Clerk<'_> {
         if let Some(last) = openings.values_mut().next_back().filter(|_| !is_known) {
             *last = Opening::Unknown;
         }
-        let mut answers = adoption::Answers::default();
-        answers.openings = openings;
+        let answers = adoption::Answers {
+            openings,
+            ..adoption::Answers::default()
+        };
         let plan = adoption::plan(&offers, &answers, park, &desk.records());
         let reviewed = desk.review(plan.unwrap());
         self.sign(&reviewed);
