@@ -37,10 +37,11 @@ impl Fixture {
         self.folder.path().join(name)
     }
 
-    fn log(&self, command: &str, export: &str, words: &[&str]) -> CommandOutput {
+    fn run(&self, command: &str, export: &str, words: &[&str]) -> CommandOutput {
         let export = self.path(export);
         let policy = self.path("policy");
-        let mut all = vec!["log", command, text(&export), "--policy", text(&policy)];
+        let mut all = Vec::from_iter(command.split(' '));
+        all.extend([text(&export), "--policy", text(&policy)]);
         all.extend(words);
         all.push("--verbose");
         wattle(&self.path("unused"), &all)
@@ -58,11 +59,12 @@ fn partial_export_verifies_and_is_checked_against_an_earlier_checkpoint() {
     let seal = desk.seal.to_string();
     let after = (desk.seal + 1).to_string();
     let words = ["--after", &after, "--out", text(&part)];
-    let made = desk.log("cut", "export", &words).succeeded();
+    let made = desk.run("log cut", "export", &words).succeeded();
     wording::assert_values(&made.stdout, &format!("{seal} {}", desk.day.leaves.len()));
-    desk.log("cut", "export", &words).assert_error_snapshot(1);
+    desk.run("log cut", "export", &words)
+        .assert_error_snapshot(1);
 
-    let ended = desk.log("verify", "part", &[]).succeeded();
+    let ended = desk.run("verify", "part", &[]).succeeded();
     wording::check_with(ended.claim("history", "not checked"), "0");
     wording::assert_values(
         wording::paragraph_with(&ended.stdout, &desk.day.genesis.origin()),
@@ -72,14 +74,14 @@ fn partial_export_verifies_and_is_checked_against_an_earlier_checkpoint() {
 
     let kept = desk.path("earlier/checkpoint");
     let ended = desk
-        .log("verify", "part", &["--earlier", text(&kept)])
+        .run("verify", "part", &["--earlier", text(&kept)])
         .succeeded();
     wording::check(ended.claim("history", "ok"));
     let mut forked = desk.day.leaves[..desk.seal].to_vec();
     forked.swap(1, 2);
     desk.day.write(&forked, &desk.path("forked"));
     let other = desk.path("forked/checkpoint");
-    let ended = desk.log("verify", "part", &["--earlier", text(&other)]);
+    let ended = desk.run("verify", "part", &["--earlier", text(&other)]);
     let ended = ended.failed(5, "history");
     ended.claim("history", "FAILED");
 
@@ -95,7 +97,7 @@ fn partial_export_verifies_and_is_checked_against_an_earlier_checkpoint() {
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
     fs::write(&state, bytes).unwrap();
-    let ended = desk.log("verify", "part", &[]).assert_error_snapshot(5);
+    let ended = desk.run("verify", "part", &[]).assert_error_snapshot(5);
     ended.claim("form", "FAILED");
     ended.claim("settlement", "not checked");
 }
@@ -128,17 +130,18 @@ fn export_cut_by_month_ends_at_the_month_close_checkpoint() {
 
     let part = desk.path("july");
     let words = ["--month", "2026-07", "--out", text(&part), "--json"];
-    let made = desk.log("cut", "export", &words).succeeded().json();
+    let made = desk.run("log cut", "export", &words).succeeded().json();
     // The park was founded the evening before.
     assert_eq!(made["from"], 0);
     assert_eq!(made["size"], size);
-    let ended = desk.log("verify", "july", &["--month", "2026-07"]);
+    let ended = desk.run("verify", "july", &["--month", "2026-07"]);
     ended.succeeded();
 
     let none = desk.path("august");
     let words = ["--month", "2026-08", "--out", text(&none)];
-    desk.log("cut", "export", &words).assert_error_snapshot(1);
-    desk.log("cut", "export", &["--out", text(&none)])
+    desk.run("log cut", "export", &words)
+        .assert_error_snapshot(1);
+    desk.run("log cut", "export", &["--out", text(&none)])
         .failed(2, "--month");
     fs::remove_dir_all(desk.path("closing")).unwrap();
     // No cut is written from an export that fails verification.
@@ -148,7 +151,8 @@ fn export_cut_by_month_ends_at_the_month_close_checkpoint() {
     fs::write(&tile, bytes).unwrap();
     let none = desk.path("none");
     let words = ["--after", "600", "--out", text(&none)];
-    desk.log("cut", "export", &words).assert_error_snapshot(5);
+    desk.run("log cut", "export", &words)
+        .assert_error_snapshot(5);
     let left: Vec<_> = fs::read_dir(desk.folder.path()).unwrap().collect();
     assert_eq!(left.len(), 4, "{left:?}");
 }
@@ -158,7 +162,7 @@ fn verification_resumes_where_the_last_one_ended() {
     let desk = Fixture::prepare();
     let kept = desk.path("kept");
     let resume = ["--resume", text(&kept)];
-    let first = desk.log("verify", "earlier", &resume).succeeded();
+    let first = desk.run("verify", "earlier", &resume).succeeded();
     assert!(!first.stdout.contains("\nhistory  "), "{first:?}");
     let before = fs::read(&kept).unwrap();
 
@@ -166,7 +170,7 @@ fn verification_resumes_where_the_last_one_ended() {
     for bundle in 0..desk.seal / 256 {
         fs::remove_file(desk.path(&format!("export/tile/entries/{bundle:03}"))).unwrap();
     }
-    let second = desk.log("verify", "export", &resume).succeeded();
+    let second = desk.run("verify", "export", &resume).succeeded();
     wording::check(second.claim("history", "ok"));
     let log = wording::paragraph_with(&second.stdout, &desk.day.genesis.origin());
     wording::assert_values(log, &desk.seal.to_string());
@@ -174,7 +178,7 @@ fn verification_resumes_where_the_last_one_ended() {
     assert_ne!(before, after);
 
     // An older copy and another park's log both fail, and leave the resume file unchanged.
-    let older = desk.log("verify", "earlier", &resume).failed(5, "history");
+    let older = desk.run("verify", "earlier", &resume).failed(5, "history");
     wording::check(older.claim("history", ""));
     let strange = super::parks::Park::founded();
     let export = strange.export("export");
@@ -197,12 +201,12 @@ fn verification_resumes_where_the_last_one_ended() {
     leaves.swap(1, 2);
     desk.day.write(&leaves, &desk.path("forked"));
     let forked = desk
-        .log("verify", "forked", &resume)
+        .run("verify", "forked", &resume)
         .assert_error_snapshot(5);
     forked.claim("history", "FAILED");
 
     fs::write(&kept, b"something else").unwrap();
-    desk.log("verify", "earlier", &resume)
+    desk.run("verify", "earlier", &resume)
         .assert_error_snapshot(1);
 }
 
