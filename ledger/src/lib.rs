@@ -6,9 +6,9 @@
 //! |---|---|
 //! | `wattle-market` | units, intervals and the market's rules, as [`market`] |
 //! | `wattle-formats` | the log, its entries, and the [`books`] that sum them |
-//! | `wattle-state` | the state machine, which derives trades and bills from the log, as [`state`] |
+//! | `wattle-state` | the state machine, which derives trades and bills, as [`state`] |
 //! | `wattle-verify` | the verification of an export, as [`verify`] |
-//! | `wattle-analysis` | carbon, green energy and surveillance reports on a verified export, as [`analysis`] |
+//! | `wattle-analysis` | carbon, green energy and surveillance reports, as [`analysis`] |
 //!
 //! Start from `examples/print_bills.rs`, which verifies an export and prints its bills.
 //!

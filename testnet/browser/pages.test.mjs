@@ -66,7 +66,7 @@ test("a tenant goes from a month down to the meter, and sees nobody else's", asy
   await signIn(page, "offices");
   await page.goto(`${url}/mine?lang=en`);
   await page.goto(`${page.url()}?month=2016-07`);
-  const days = wattle("offices", "days", "--month", "2016-07", "--format", "html");
+  const days = wattle("offices", "usage", "--month", "2016-07", "--format", "html");
   const figures = [...days.matchAll(/([^>]+CNY)<\/b><span>([^<]+)/g)];
   const shown = await page.textContent("#cost .figures");
   // The cost, the grid-only cost and the savings.

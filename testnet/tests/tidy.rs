@@ -310,7 +310,7 @@ fn packages_do_not_link_their_forbidden_dependencies() {
         ),
         ("wattle-witness", [&world[..], &["wattle-state"]].concat()),
         ("wattle-node", for_people.to_vec()),
-        ("wattle-pages", [&world[..], &["wattle-state"]].concat()),
+        ("wattle-pages", world.to_vec()),
         ("wattle-words", [&world[..], &cryptography[..]].concat()),
         (
             "wattle-verifier",
@@ -332,6 +332,11 @@ fn packages_do_not_link_their_forbidden_dependencies() {
                 offenses.push(format!("{package} links {name}"));
             }
         }
+    }
+    // The planners link the state machine, but a page must not read it.
+    let pages = std::fs::read_to_string(root.join("node/app/pages/Cargo.toml")).unwrap();
+    if pages.contains("wattle-state") || pages.contains("wattle-ledger") {
+        offenses.push("wattle-pages depends on the state machine".to_owned());
     }
     none("what must stay pure cannot link the rest", offenses);
 }

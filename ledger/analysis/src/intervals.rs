@@ -3,6 +3,8 @@
 mod adjusted;
 mod settled;
 
-pub use adjusted::{AdjustedInterval, AdjustedPoint};
+pub(crate) use adjusted::AdjustedInterval;
+pub use adjusted::AdjustedPoint;
+pub(crate) use settled::IntervalLeaves;
 pub(crate) use settled::SettledIntervals;
-pub use settled::{IntervalLeaves, SettledInterval, SettledPoint};
+pub use settled::{SettledInterval, SettledPoint};

@@ -22,11 +22,11 @@ pub struct EstimateLimits {
 }
 
 impl EstimateLimits {
-    /// What each point pays back because its solar energy stayed in the park, where it replaced grid
-    /// energy that costs less than the feed-in price.
+    /// What each point pays back because its solar energy stayed in the park, where it replaced
+    /// grid energy that costs less than the feed-in price.
     ///
-    /// The result is in the order of the points, with zero for the exempt ones, or is empty if nobody
-    /// pays. It is `None` if the total does not fit 64 bits.
+    /// The result is in the order of the points, with zero for the exempt ones, or is empty if
+    /// nobody pays. It is `None` if the total does not fit 64 bits.
     pub fn valley_deductions(
         &self,
         rule: PoolRule,

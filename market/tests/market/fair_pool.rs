@@ -245,7 +245,8 @@ properties! {
             let terms = &mut input.terms;
             (terms.enrolled, terms.ask_limit, terms.bid_limit) = (true, Price(0), None);
         }
-        prop_assert_eq!(settled(&park), settle(PoolRule::Limits, &park.terms, &park.points).unwrap());
+        let by_limits = settle(PoolRule::Limits, &park.terms, &park.points).unwrap();
+        prop_assert_eq!(settled(&park), by_limits);
     }
 
     /// Compares a tenant's arbitrary settings with enrolling all their points without limits. The

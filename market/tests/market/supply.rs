@@ -80,9 +80,12 @@ properties! {
                 wheeling: Some(Price(price / 20)),
             }
         });
-        let all = deliveries(PoolRule::Values, &Default::default(), &park.terms, &park.points, &supplies.collect::<Vec<_>>());
+        let supplies = Vec::from_iter(supplies);
+        let rule = PoolRule::Values;
+        let all = deliveries(rule, &Default::default(), &park.terms, &park.points, &supplies);
         occurs("a delivery", !all.is_empty());
-        let settled = settle_supplied(PoolRule::Values, &park.terms, &park.points, &all, &Default::default()).unwrap();
+        let settled =
+            settle_supplied(rule, &park.terms, &park.points, &all, &Default::default()).unwrap();
         prop_assert_eq!(settled.postings.iter().map(|one| one.amount.0).sum::<i64>(), 0);
         let moved: i64 = settled.points.values().map(|line| line.sent.0 - line.cancelled.0).sum();
         prop_assert_eq!(moved, 0);

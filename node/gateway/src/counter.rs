@@ -37,7 +37,7 @@ const WRAP_PART: i64 = 8;
 
 /// One sample of a device's energy register.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct RegisterSample {
+pub(crate) struct RegisterSample {
     /// When it was read.
     pub at: Timestamp,
     /// The total.

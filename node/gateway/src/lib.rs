@@ -1,26 +1,6 @@
 //! Reads a building's meters and inverters every 15 minutes, signs the readings and submits them to
 //! the park.
 //!
-//! ```
-//! use wattle_gateway::counter::{Counter, RegisterSample};
-//! use wattle_market::interval::DeliveryInterval;
-//! use wattle_market::units::WattHours;
-//!
-//! let interval = DeliveryInterval(1_980_960);
-//! let mut counter = Counter::default();
-//! let sample = |at, total| RegisterSample {
-//!     at,
-//!     total: WattHours(total),
-//!     wraps_at: None,
-//!     frozen: None,
-//! };
-//! // Two seconds after its end: close enough to stand for it, once a later sample confirms it.
-//! counter.validate(&sample(interval.end().plus_millis(2_000), 1_250), None).unwrap();
-//! let later = sample(interval.end().plus_millis(60_000), 1_260);
-//! let readings = counter.validate(&later, None).unwrap();
-//! assert_eq!((readings[0].interval, readings[0].register), (interval, WattHours(1_250)));
-//! ```
-//!
 //! # Layout
 //! - [`config`]: what `gateway.toml` says
 //! - [`counter`]: selects the register for each interval boundary

@@ -20,7 +20,7 @@ pub struct AdjustedPoint {
 
 /// The leaves of one interval's final run.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct AdjustedInterval {
+pub(crate) struct AdjustedInterval {
     /// Index of the park's leaf.
     pub entry: u64,
     /// The delivery interval.
@@ -49,7 +49,7 @@ impl AdjustedInterval {
     ///
     /// # Errors
     /// A description of the mismatch between the two settlements' leaves.
-    pub fn on(&self, earlier: Option<&SettledInterval>) -> Result<SettledInterval, String> {
+    pub(crate) fn on(&self, earlier: Option<&SettledInterval>) -> Result<SettledInterval, String> {
         let mut whole = SettledInterval {
             entry: self.entry,
             first_entry: earlier.map_or(self.entry, |earlier| earlier.first_entry),

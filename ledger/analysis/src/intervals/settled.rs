@@ -60,7 +60,7 @@ pub struct SettledInterval {
 
 /// The leaves of one run of an interval.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum IntervalLeaves {
+pub(crate) enum IntervalLeaves {
     /// The initial settlement.
     Settled(SettledInterval),
     /// The final settlement, if it changed anything.

@@ -1,7 +1,7 @@
 //! Tenant and accounting reports, shared by the CLI and the web pages.
 //!
-//! [`checks`] finds the problems that they report. Each report is a typed model built from API responses.
-//! It serializes to JSON and renders as text, HTML or CSV through
+//! [`checks`] finds the problems that they report. Each report is a typed model built from API
+//! responses. It serializes to JSON and renders as text, HTML or CSV through
 //! [`wattle_words::document::Report`].
 //!
 //! # What this package does not do

@@ -202,7 +202,8 @@ properties! {
         for (seconds, energy) in steps {
             let (at, total) = course[course.len() - 1];
             course.push((at + seconds, total + energy));
-            readings.extend(counter.sample(&seen(at + seconds, total + energy), limits(None)).unwrap());
+            let sample = seen(at + seconds, total + energy);
+            readings.extend(counter.sample(&sample, limits(None)).unwrap());
         }
         let shown = |at: u64| course.iter().rfind(|(since, _)| *since <= at).unwrap().1;
         occurs("several readings", readings.len() > 1);

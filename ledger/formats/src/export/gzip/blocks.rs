@@ -83,8 +83,8 @@ impl Default for RangeReader {
 }
 
 impl RangeReader {
-    /// A part of a file's content, which no checksum covers. `None` if the file is damaged, or is not
-    /// from [`compress_blocks`].
+    /// A part of a file's content, which no checksum covers. `None` if the file is damaged, or is
+    /// not from [`compress_blocks`].
     pub fn read(&mut self, packed: &[u8], range: Range<usize>) -> Option<Vec<u8>> {
         let (header, rest) = packed.split_first_chunk::<TABLE>()?;
         let layout = [CURRENT, LEGACY]
