@@ -191,7 +191,7 @@ pub(crate) enum Command {
     /// Create, show and rotate your key
     #[command(subcommand)]
     Key(KeyCommand),
-    /// Amend an open order
+    /// Amend an open order's quantity or price
     #[command(subcommand)]
     Order(OrderCommand),
     /// Manage all-or-none block orders for the day-ahead auction

@@ -169,6 +169,10 @@ fn run_into(args: &Args, settings: &Settings, writer: impl Write) -> Result<(), 
     let mut output = Output::new(args.global.json, writer).verbose(args.global.verbose);
     let result = dispatch::run(args.command.as_ref(), settings, &mut output);
     let result = result.map_err(|failure| with_start_hint(failure, args, settings));
+    if let Err(failure) = &result {
+        // The failure matters more than a reader that has left.
+        let _ = output.print_stop(failure);
+    }
     shared::changes::review::derived::after_command(settings);
     let returned = settings.return_files_to_owner();
     result.and(returned)?;

@@ -9,6 +9,7 @@ mod addresses;
 mod admission;
 mod alerts;
 mod backup;
+mod bill_usage;
 mod billing;
 mod body;
 mod books;

@@ -202,7 +202,8 @@ fn enter_december(office: &Office) {
     );
     office.eventually("billing approve --yes");
     office.run(
-        "treasurer deposit --participant bakery --amount 2000 --reference T1 --date 2026-12-30",
+        "treasurer deposit --participant bakery --amount 2000 --reference T1 --date 2026-12-30 \
+         --yes=payment_above_debt",
     );
     // The balance is untouched, but 1,602 are unbilled.
     assert_overdrawn(office, false);

@@ -117,7 +117,7 @@ fn live(park: &SmallPark, done: &dyn Fn(&str, &str) -> Value) {
         .collect();
     done(
         "hall.pem",
-        &format!("bundle place --point 8 --limit 0{sold}"),
+        &format!("bundle place --point 8 --limit 0{sold} --yes=offer_too_low"),
     );
     park.park.advance_to(noon.start()).unwrap();
     let closed = wait_for("the auction", PATIENCE, || {

@@ -339,7 +339,7 @@ fn registrar_rules(fixture: &Fixture) {
         &format!("{correct} --reason misread"),
         "reading_from_future",
     );
-    let meter = format!("--meter 9999 --interval #{later} --last 5kWh");
+    let meter = format!("--meter 9999 --interval #{later} --last 5kWh --start 0kWh");
     refused(&format!("registrar meter-reset {meter}"), "unknown_meter");
     let replace = format!("registrar meter-replace {meter} --meter-key {key}");
     // An all-zero public key is invalid.

@@ -70,7 +70,7 @@ fn orders_from_two_terminals_and_two_computers_are_all_recorded() {
     let order = |home: &str, kwh: u32, seconds: u32| {
         let line =
             format!("buy {kwh}kWh --point 4 --at #{interval} --price 0.5 --timeout {seconds}");
-        run(home, &key, &line)
+        run(home, &key, &format!("{line} --yes=unconfirmed_order"))
     };
     let away = &park.park.nodes()[1];
     away.kill().unwrap();

@@ -183,7 +183,11 @@ impl Park {
 
         let order = ORDER.replace("--dry-run", "--price pool");
         assert_eq!(self.succeeds(&order), basis != "unstated");
-        assert!(self.succeeds(&format!("{order} --yes")));
+        assert_eq!(
+            self.succeeds(&format!("{order} --yes")),
+            basis != "unstated"
+        );
+        assert!(self.succeeds(&order.replace("pool", "0.5")));
     }
 }
 

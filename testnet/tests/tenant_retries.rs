@@ -242,6 +242,29 @@ fn another_price_is_a_question_whose_remedy_changes_the_failed_order() {
 }
 
 #[test]
+fn range_that_would_be_rejected_in_part_places_nothing_in_either_form() {
+    let (park, _, _advance) = started();
+    // The point's 1 MW is 250 kWh in an interval.
+    ask(&park, "buy 245kWh --price 0.3 --at 2027-03-01T11:15");
+    for form in ["", " --json"] {
+        let range = format!("buy 40kWh --price 0.3 --at 2027-03-01T11:00-12:00{form}");
+        assert_eq!(code(&park, &range), 4);
+    }
+    take_book(&park, &[("11:15", 245, 30)]);
+}
+
+#[test]
+fn order_beside_a_failed_one_stops_only_if_it_overlaps_or_has_no_time() {
+    let (park, node, _advance) = started();
+    fail(&park, &node, Loss::Answer, FIRST);
+    assert_eq!(code(&park, &FIRST.replace("10kWh", "11kWh")), 2);
+    assert_eq!(code(&park, "buy 11kWh --price 0.3"), 2);
+
+    ask(&park, OTHER);
+    take_book(&park, &[("11:00", 10, 30), ("12:00", 12, 30)]);
+}
+
+#[test]
 fn cancellation_lists_the_firm_orders_that_remain() {
     let (park, _, advance) = started();
     let firm = ask(&park, "buy 10kWh --price 0.3 --at 2027-02-28T23:45");

@@ -6,7 +6,7 @@ mod contract;
 pub(crate) mod correct;
 mod documents;
 mod draft;
-pub(super) mod note;
+mod note;
 mod notice;
 mod payment_code;
 mod sharing;

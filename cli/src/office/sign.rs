@@ -12,7 +12,9 @@ use tr::tr;
 use wattle_client::Client;
 use wattle_client::api::{ComparedMonth, PendingNote, Registry, WaitingRequest};
 use wattle_formats::browser::UnconfirmedDeposit;
+use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
+use wattle_formats::limits::ITEMS_MAX;
 use wattle_formats::record::Record;
 use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
@@ -20,26 +22,27 @@ use wattle_office::changes;
 use wattle_office::entry::Form;
 use wattle_office::entry::{Review, task};
 use wattle_office::plan::derive::{self, Derived};
-use wattle_office::plan::{DoubtCode, Plan, note};
+use wattle_office::plan::payout;
+use wattle_office::plan::{Plan, note};
 use wattle_office::review::{self, Effect, Impact, Reviewed};
 use wattle_reports::checks::participant::ParticipantLabel;
 use wattle_words::shown;
 use wattle_words::text::printable;
 
-use super::billing::note::countersign;
-use super::treasurer::deposits;
 use crate::shared::changes::replacement;
-use crate::shared::changes::review::{Consent, Gate, derived};
+use crate::shared::changes::review::{Gate, derived};
 use crate::shared::client::accounts;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::shared::client::records::NodeRecords;
 use crate::shared::files::settings::Settings;
+use crate::shared::terminal::doubts::Yes;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::{Output, short};
 use crate::shared::terminal::question;
 
 /// `wattle sign`.
 #[derive(Debug, Args)]
+#[command(mut_arg("yes", |yes| yes.requires("items")))]
 pub(crate) struct SignArgs {
     /// Numbers of the items to sign [default: ask about each, or list them without a terminal]
     #[arg(value_name = "ITEM")]
@@ -47,9 +50,8 @@ pub(crate) struct SignArgs {
     /// Discard these items instead
     #[arg(long, requires = "items")]
     discard: bool,
-    /// Proceed despite warnings
-    #[arg(long, requires = "items")]
-    yes: bool,
+    #[command(flatten)]
+    yes: Yes,
     /// Of the item's deposits or credit notes, confirm only this entry from `wattle treasurer
     /// deposits list`; repeatable
     #[arg(
@@ -194,7 +196,7 @@ fn keep_entries(all: &mut Vec<PendingApproval>, entries: &[u64]) -> Result<(), F
         }
         _ => true,
     });
-    deposits::select(kept, entries).map(drop)
+    accounts::select_deposits(kept, entries).map(drop)
 }
 
 impl PendingApproval {
@@ -330,7 +332,7 @@ impl Signer<'_> {
                 let facts = [&[(whose(note.participant), text)], own.preview()].concat();
                 let review = Ok(Review {
                     facts,
-                    doubts: own.doubts().iter().map(|it| it.text.clone()).collect(),
+                    doubts: own.doubts().to_vec(),
                     ..Review::default()
                 });
                 reviewed = Some(own);
@@ -372,7 +374,13 @@ impl Signer<'_> {
             kind: kind.to_owned(),
             title,
             facts: review.facts.clone(),
-            warnings: [&review.doubts[..], &review.notes].concat(),
+            warnings: review
+                .doubts
+                .iter()
+                .map(|doubt| &doubt.text)
+                .chain(&review.notes)
+                .cloned()
+                .collect(),
             effect: reviewed
                 .as_ref()
                 .map(|it| it.effect().clone())
@@ -404,21 +412,9 @@ impl Signer<'_> {
             !args.discard
         };
         if signs && !matches!(pending, PendingApproval::Changes(_)) {
-            // Its command would ask for `--again`, which a waiting item cannot be given.
-            if !item.review.command.is_empty()
-                && item.review.codes.contains(&DoubtCode::RepeatedReference)
-            {
-                let remedy = tr!(
-                    "discard it with wattle sign {} --discard, and enter any separate transfer \
-                     with another reference",
-                    item.item
-                );
-                return Err(Failure::usage(item.review.doubts.join(" "), remedy));
-            }
-            let is_confirmed = args.yes || args.items.is_empty();
-            if !item.review.doubts.is_empty() && !is_confirmed {
-                let remedy = tr!("check this, and add --yes if it is correct");
-                return Err(Failure::usage(item.review.doubts.join(" "), remedy));
+            // Whoever answers the question has seen the item's doubts.
+            if !args.items.is_empty() {
+                args.yes.check(&item.review.doubts)?;
             }
             self.sign(pending, item, args.yes)?;
         }
@@ -459,6 +455,23 @@ impl Signer<'_> {
         Ok(())
     }
 
+    /// Confirms deposits or credit notes with the treasurer's key, so that they can be paid out.
+    fn confirm_credits(&self, credits: &[UnconfirmedDeposit]) -> Result<(), Failure> {
+        let key = self.park.key(TREASURER_KEY)?;
+        for part in credits.chunks(ITEMS_MAX) {
+            let action = Action::ConfirmDeposits(part.iter().map(UnconfirmedDeposit::id).collect());
+            let recorded = self.park.submit_plain(&key, action)?;
+            recorded.check()?;
+
+            let done = tr!(
+                "confirmed deposits of {}",
+                shown::amount(payout::total(part))
+            );
+            inform!("{}: {done}", recorded.staged_text());
+        }
+        Ok(())
+    }
+
     fn dismiss(&self, month: &ComparedMonth) -> Result<(), Failure> {
         if self.park.role_of(&self.key.public())? != Role::Treasurer {
             return Err(Failure::usage(
@@ -474,7 +487,7 @@ impl Signer<'_> {
         Ok(())
     }
 
-    fn sign(&self, pending: &PendingApproval, item: &Item, yes: bool) -> Result<(), Failure> {
+    fn sign(&self, pending: &PendingApproval, item: &Item, yes: Yes) -> Result<(), Failure> {
         if let Some(problem) = &item.problem {
             let remedy = tr!(
                 "prepare it again on the page, and run: wattle sign {} --discard",
@@ -485,17 +498,18 @@ impl Signer<'_> {
         }
         if !item.review.command.is_empty() {
             let mut words = item.review.command.clone();
-            words.extend(yes.then(|| "--yes".to_owned()));
+            words.extend(yes.word());
             return (self.runner)(&words);
         }
 
         let registry = self.client.registry()?;
         match pending {
             PendingApproval::Deposits(credits) | PendingApproval::Credits(credits) => {
-                return deposits::confirm(credits, &self.park, &registry);
+                return self.confirm_credits(credits);
             }
             PendingApproval::Note(note) => {
-                return countersign(note, Consent::new(yes, false), &self.park, &registry);
+                let key = self.park.key(REGISTRAR_KEY)?;
+                return replacement::countersign(&[note.event], &key, &self.park, &registry);
             }
             _ => {}
         }

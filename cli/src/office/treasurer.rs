@@ -2,7 +2,7 @@
 
 pub(crate) mod args;
 mod bill_lines;
-pub(super) mod deposits;
+mod deposits;
 mod month;
 mod transfer;
 mod utility_bill;
@@ -101,7 +101,7 @@ pub(crate) fn run(
         Some(payee),
     ) = (command, participant)
     {
-        treasury.check_payout(payee, args.amount, *allow_unbilled || consent.yes)?;
+        treasury.check_payout(payee, args.amount, *allow_unbilled || consent.yes.is_bare())?;
     }
     let Some(actions) = confirmed else {
         return review::print_unsigned(output);

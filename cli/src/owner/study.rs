@@ -39,7 +39,6 @@ use tr::tr;
 use wattle_words::terminal::paragraph;
 use wattle_words::text::one_line;
 
-use crate::shared::changes::review;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
@@ -92,7 +91,7 @@ pub(crate) fn run(
         investment::check_cost(&args.investment),
     ];
     output.doubts.extend(doubts.into_iter().flatten());
-    review::confirm_doubts(&output.doubts, settings, args.yes)?;
+    args.yes.confirm(&output.doubts, Some(settings))?;
     if let Some(warning) = local.warning() {
         inform!("{}", tr!("warning: {}", warning));
     }

@@ -10,4 +10,5 @@ pub(crate) mod records;
 #[cfg(test)]
 pub(crate) mod registry_fixture;
 pub(crate) mod restore;
+pub(crate) mod trader;
 pub(crate) mod trust;

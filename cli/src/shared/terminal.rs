@@ -1,6 +1,7 @@
 //! What a command prints and asks.
 
 pub(crate) mod deliveries;
+pub(crate) mod doubts;
 pub(crate) mod failure;
 pub(crate) mod language;
 pub(crate) mod messages;

@@ -7,6 +7,7 @@ use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::LocalMonth;
+use wattle_office::plan::documents::Detail;
 use wattle_reports::offline::LoggedAccounts;
 
 use crate::shared::arguments::participant;
@@ -77,9 +78,12 @@ pub(crate) fn run(
         accounts::bill(
             &client,
             &customer,
-            month,
-            draft.as_ref(),
-            !args.draft,
+            (month, draft.as_ref()),
+            if !args.draft {
+                Detail::Intervals
+            } else {
+                Detail::Days
+            },
             office,
         )
         .transpose()

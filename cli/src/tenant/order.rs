@@ -9,22 +9,16 @@ pub(crate) use cancel::cancel;
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::api::{
-    EventOutcome, ItemOutcome, MeasuredInterval, OpenOrder, OpenOrders, Registry, Trade,
-};
+use wattle_client::api::{EventOutcome, ItemOutcome, OpenOrder, OpenOrders, Registry, Trade};
 use wattle_client::outbox::placed_orders;
 use wattle_formats::event::{Action, OrderId, OrderItem};
 use wattle_formats::keys::SigningKey;
-use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
-use wattle_formats::supply::SupplyContract;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
-use wattle_market::units::Money;
 use wattle_office::plan::order as planner;
-use wattle_office::plan::order::{Execution, Trader};
+use wattle_office::plan::order::{Execution, OrderRequest};
 use wattle_office::price_basis;
-use wattle_reports::checks::order::CheckTime;
 use wattle_reports::checks::price::PoolHistory;
 use wattle_words::moment::minute_text;
 use wattle_words::shown;
@@ -39,11 +33,12 @@ use crate::shared::changes::review::Gate;
 use crate::shared::changes::review::order_key;
 use crate::shared::client::market::pool_history;
 use crate::shared::client::park::{Park, RecordedEvent, WhoArgs};
+use crate::shared::client::trader::with_trader;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::trade_table::{self, order_table, side_text};
-use args::{Limit, OrderCommand, OrderOptions, TradeArgs};
+use args::{OrderCommand, TradeArgs};
 
 pub(crate) fn run(
     command: &OrderCommand,
@@ -82,16 +77,13 @@ pub(crate) fn trade(
     let first = park.next_open(args.at.map(|at| at.start))?;
     let registry = park.registry()?;
     let pool = pool_history(&park)?;
-    let suggested = |at| {
-        planner::pool_limit(point, at, side, &pool, park.office(&registry))
-            .ok_or(Rejection::UnknownPoint)
-    };
     let Some(limit) = args.price else {
         if price_basis::of_market(first, park.office(&registry)).is_unstated() {
             let next = tr!("add --price with a limit of your own, in CNY/kWh");
             return Err(Failure::usage(tr!("--price is missing"), next));
         }
-        let mut price = shown::unit_price(suggested(first)?);
+        let suggested = planner::pool_limit(point, first, side, &pool, park.office(&registry));
+        let mut price = shown::unit_price(suggested.ok_or(Rejection::UnknownPoint)?);
         if let Some(expected) = pool.expected(first, &registry, &park.genesis) {
             price = tr!("{0} ({1})", price, expected.source.text());
         }
@@ -104,30 +96,22 @@ pub(crate) fn trade(
             ),
         ));
     };
-    let mut items = Vec::new();
-    for (interval, quantity) in (0..).map(|later| first.plus(later)).zip(quantities) {
-        let limit = match limit {
-            Limit::Fixed(price) => price,
-            Limit::Pool => suggested(interval)?,
-        };
-        items.push(OrderItem {
-            point,
-            interval,
-            side,
-            quantity,
-            limit,
-        });
-    }
-    let has_pool_limits = matches!(limit, Limit::Pool);
-    place(
-        &items,
-        &args.options,
-        &pool,
-        has_pool_limits,
-        &park,
-        &registry,
-        output,
-    )
+    let options = &args.options;
+    let request = OrderRequest {
+        point,
+        side,
+        first,
+        has_time: args.at.is_some(),
+        quantities,
+        limit,
+        execution: Execution {
+            minimum: options.minimum,
+            is_all_or_nothing: options.fill_or_kill,
+            is_immediate: options.immediate,
+        },
+    };
+    let consent = Consent::new(options.yes, options.dry_run);
+    place(&request, consent, &pool, &park, &registry, output)
 }
 
 /// The outcome of an order event, with the IDs assigned to its orders.
@@ -148,93 +132,38 @@ struct PlacementOutcome<'a> {
 }
 
 fn place(
-    items: &[OrderItem],
-    args: &OrderOptions,
+    request: &OrderRequest,
+    consent: Consent,
     pool: &PoolHistory,
-    has_pool_limits: bool,
     park: &Park<'_>,
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     output.show_times(park.offset());
-    let key = order_key(args.dry_run, park)?;
-    let mut execution = Execution::default();
-    (
-        execution.minimum,
-        execution.is_all_or_nothing,
-        execution.is_immediate,
-    ) = (args.minimum, args.fill_or_kill, args.immediate);
+    let office = park.office(registry);
+    let key = order_key(consent.dry_run, park)?;
 
     // The review would count a failed attempt's collateral and capacity against its repetition.
     if let Some(key) = &key {
-        let is_same = |old: &Action| is_repeat(old, items, execution, has_pool_limits);
-        if args.dry_run {
+        let is_same = |old: &Action| request.repeats(old, &placed_orders(old));
+        if consent.dry_run {
             if failed_orders::would_repeat(is_same, key, park)? {
-                return worst_case::print(items, park, output);
+                return worst_case::print(&request.items(pool, office)?, park, output);
             }
         } else if let Some(repeat) = failed_orders::repeated(is_same, key, park)? {
             return report(&repeat.recorded, Some(&repeat.closed), key, park, output);
         }
     }
 
-    let participant = match &key {
-        Some(key) if args.dry_run => park.holder(&key.public()).ok(),
-        // JSON mode skips this lookup, so that scripts get the ledger's rejection of an unknown
-        // key.
-        Some(key) if !output.is_json() => Some(park.holder(&key.public())?),
-        _ => None,
-    };
-    let funds = key
-        .as_ref()
-        .zip(participant)
-        .map(|(key, id)| funds(park, key, id))
-        .transpose()?
-        .flatten();
-    let past = key
-        .as_ref()
-        .and_then(|key| sellers_past(items, key, park, registry));
-    let mut unconfirmed = Vec::new();
-    if let Some(key) = &key {
-        unconfirmed = failed_orders::counting(key, park)?;
-        for order in &mut unconfirmed {
-            order.order = short(&order.order, &key.public());
-        }
-    }
-
-    let now = now(park);
-    let mut trader = Trader::new(&now, participant);
-    trader.unconfirmed = &unconfirmed;
-    trader.pool = Some(pool);
-    trader.has_pool_limits = has_pool_limits;
-    trader.output = past
-        .as_ref()
-        .map(|(recent, contracts)| (&recent[..], &contracts[..]));
-    trader.funds = funds
-        .as_ref()
-        .map(|(open, available)| (&open[..], *available));
-    let plan = planner::submit(items, execution, trader, park.office(registry));
-    let consent = Consent::new(args.yes, args.dry_run);
-    let gate = Gate::with_key(park, registry, consent, key.clone()).strict();
+    let seller = (request.side == Side::Sell).then_some(request.point);
+    let (items, plan) = with_trader(key.as_ref(), seller, pool, park, registry, |trader| {
+        planner::submit(request, trader, office)
+    })??;
+    let gate = Gate::with_key(park, registry, consent, key.clone());
     let Some((recorded, key)) = gate.sign(plan, output)?.zip(key) else {
-        return worst_case::print(items, park, output);
+        return worst_case::print(&items, park, output);
     };
     report(&recorded, None, &key, park, output)
-}
-
-/// Whether an earlier action has these orders. The pool's expected price may have moved since.
-fn is_repeat(
-    earlier: &Action,
-    items: &[OrderItem],
-    execution: Execution,
-    has_pool_limits: bool,
-) -> bool {
-    let mut items = items.to_vec();
-    if has_pool_limits {
-        for (item, old) in items.iter_mut().zip(placed_orders(earlier)) {
-            item.limit = old.limit;
-        }
-    }
-    *earlier == planner::placement(&items, execution)
 }
 
 /// Prints each order's outcome. Only a repeat has `closed`, which lists the orders that have ended.
@@ -351,54 +280,6 @@ fn immediate_trades(
     let mut trades = client.trades(participant, from, to)?.trades;
     trades.retain(|trade| orders.contains(&Some(trade.order.clone())));
     Ok(trades)
-}
-
-fn now(park: &Park<'_>) -> CheckTime {
-    CheckTime {
-        first: park.genesis.body().first_interval,
-        time: park.status.park_time_ms,
-        next_open: park.status.next_open(),
-        utc_offset_minutes: park.offset(),
-    }
-}
-
-/// The selling point's last week and its holder's contracts, if the key may read them.
-fn sellers_past(
-    items: &[OrderItem],
-    key: &SigningKey,
-    park: &Park<'_>,
-    registry: &Registry,
-) -> Option<(Vec<MeasuredInterval>, Vec<SupplyContract>)> {
-    let item = items.first().filter(|it| it.side == Side::Sell)?;
-    let point = &registry
-        .points
-        .iter()
-        .find(|it| it.point.id == item.point)?
-        .point;
-    let client = park.private_client(key.clone());
-
-    let now = park.status.next_open();
-    let from = now.minus(DeliveryInterval::PER_WEEK);
-    let recent = client
-        .load_profile((point.participant, point.id), from, now)
-        .ok()??
-        .intervals;
-    let billing = client.billing(Some(point.participant)).ok()?;
-    Some((recent, billing.contracts))
-}
-
-/// A participant's open orders and available funds, if the key may read them.
-fn funds(
-    park: &Park<'_>,
-    key: &SigningKey,
-    participant: ParticipantId,
-) -> Result<Option<(Vec<OpenOrder>, Money)>, Failure> {
-    let client = park.private_client(key.clone());
-    let funds = client
-        .orders(participant)
-        .ok()
-        .zip(client.balance(participant).ok());
-    Ok(funds.map(|(open, balance)| (open.orders, balance.available)))
 }
 
 fn not_open(name: &str) -> Failure {

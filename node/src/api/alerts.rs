@@ -18,7 +18,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::samples::is_daylight;
 use wattle_office::Park;
 use wattle_office::plan::derive;
-use wattle_office::records::LedgerRecords;
+use wattle_office::records::{LedgerRecords, LogInputs};
 use wattle_ordered::Map;
 use wattle_reports::account::Customer;
 use wattle_reports::alerts::{
@@ -275,7 +275,7 @@ async fn unsigned_months(api: &Api) -> Result<Vec<(LocalMonth, DeliveryInterval)
             registry: &registry,
             now,
         };
-        let derived = derive::due(park, &LedgerRecords::new(&ledger, park));
+        let derived = derive::due(park, &LedgerRecords::new(&ledger, park, LogInputs::none()));
         let first = derived.iter().filter_map(|it| it.month).min();
         let due = months
             .iter()

@@ -17,7 +17,6 @@ use wattle_client::api::Days;
 use wattle_formats::books::View;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, IntervalRange};
-use wattle_reports::invoice::Bill;
 use wattle_reports::trading;
 use wattle_reports::usage::{Period, Span, Totals};
 
@@ -33,14 +32,6 @@ pub(super) async fn days(
     Ok(Json(
         days_of(&api, participant, IntervalRange::new(from?, to?)).await?,
     ))
-}
-
-/// Gives an issued bill the daily totals that its green share needs.
-pub(super) async fn add_days(api: &Api, bill: &mut Bill) -> Result<(), Failure> {
-    if let Some(period) = bill.missing_days() {
-        bill.add_days(&days_of(api, bill.participant, period.into()).await?);
-    }
-    Ok(())
 }
 
 /// The restated days of a range, with the latest draft for open months.

@@ -9,6 +9,7 @@ use wattle_client::api::{Draft, DraftMonth, Registry};
 use wattle_defaults::park::OPERATOR_NAMES;
 use wattle_files::{Field, ListRow};
 use wattle_formats::registration::ParticipantId;
+use wattle_office::plan::documents::Detail;
 use wattle_office::review::Impact;
 use wattle_office::{Park, Records};
 use wattle_reports::account::Customer;
@@ -82,7 +83,7 @@ pub(super) fn run(
     let mut tenants = Vec::new();
     for customer in &customers {
         let row = rows.remove(&customer.id);
-        let bill = accounts::bill(client, customer, month, Some(draft), false, park)?;
+        let bill = accounts::bill(client, customer, (month, Some(draft)), Detail::Days, park)?;
         // A spreadsheet rarely bills the landlord for its own use.
         if row.is_some_and(|it| it.amount.is_some()) || !customer.is_landlord {
             tenants.push((customer.id, &customer.name[..], row, bill));

@@ -9,6 +9,7 @@ use wattle_client::Client;
 use wattle_client::api::{Draft, Registry};
 use wattle_formats::keys::SigningKey;
 use wattle_market::interval::LocalMonth;
+use wattle_office::plan::documents::Detail;
 use wattle_reports::account::Customer;
 use wattle_reports::invoice::Bill;
 use wattle_reports::receivables::Receivables;
@@ -86,10 +87,12 @@ impl<'a> Books<'a> {
     /// The bills of a closed month, or its draft bills.
     fn bills(&self, month: LocalMonth, draft: Option<&Draft>) -> Result<Vec<Bill>, Failure> {
         let park = self.park.office(&self.registry);
-        let bill = |customer| {
-            crate::shared::client::accounts::bill(&self.client, customer, month, draft, false, park)
-                .transpose()
-        };
-        self.customers.iter().filter_map(bill).collect()
+        crate::shared::client::accounts::bills(
+            &self.client,
+            &self.customers,
+            (month, draft),
+            Detail::Days,
+            park,
+        )
     }
 }

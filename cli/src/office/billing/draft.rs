@@ -15,8 +15,10 @@ use wattle_formats::record::{Audience, Record, SharedEnergy};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_office::billing_sheet::add_pending_share;
+use wattle_office::plan::DoubtKind;
 use wattle_office::plan::approval::{self, Review, Unsigned, Warning};
 use wattle_office::plan::derive::Derived;
+use wattle_office::plan::documents::Detail;
 use wattle_office::plan::gap_profile::GapProfiles;
 use wattle_office::plan::{pass_on, shared_energy};
 use wattle_office::records::{Notices, reconcile_drafts, registry_of};
@@ -317,11 +319,10 @@ pub(super) fn approve(
         .with_remarks(remarks)
         .document()
         .write_text(&mut io::stderr())?;
-    explain(
-        &mut warnings,
-        reasons,
-        (!consent.yes && !consent.dry_run).then_some(park.settings),
-    );
+    // No reason can replace a missing fact.
+    let is_approvable = warnings.iter().all(|it| it.kind != DoubtKind::Missing);
+    let can_ask = is_approvable && !consent.yes.is_given() && !consent.dry_run;
+    explain(&mut warnings, reasons, can_ask.then_some(park.settings));
     let plan = approval::approve(shown, considered, &warnings, park.office(registry))?;
     let gate = Gate::with_key(park, registry, consent, key.clone());
     let Some(recorded) = gate
@@ -428,7 +429,14 @@ pub(super) fn closing(
     let customer = accounts::customer(&client, participant, office)?;
     let months = draft.months.iter().map(|month| month.status.month);
     let bills = months.filter_map(|month| {
-        accounts::bill(&client, &customer, month, Some(&draft), false, office).transpose()
+        accounts::bill(
+            &client,
+            &customer,
+            (month, Some(&draft)),
+            Detail::Days,
+            office,
+        )
+        .transpose()
     });
     let mut bills = bills.collect::<Result<Vec<_>, _>>()?;
 

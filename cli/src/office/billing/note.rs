@@ -265,27 +265,6 @@ pub(super) fn print(
     output.print(&value, |writer| writeln!(writer, "{outcome}"))
 }
 
-/// Shows a pending note's lines, and posts it with the registrar's key.
-pub(in crate::office) fn countersign(
-    pending: &PendingNote,
-    consent: Consent,
-    park: &Park<'_>,
-    registry: &Registry,
-) -> Result<(), Failure> {
-    let key = park.key(REGISTRAR_KEY)?;
-    let mut document = Document::new(tr!("Debit and credit notes: {}", 1));
-    let label = tr!("Pending entry {}", pending.event);
-    append_all(&mut document, [(label, &pending.note)], registry);
-    document.write_text(&mut io::stderr())?;
-
-    let plan = Plan::of(planner::countersignatures(&[pending.event]));
-    let actions = Gate::with_key(park, registry, consent, key.clone())
-        .with_question(tr!("Sign these notes?"))
-        .confirm(plan, &mut Output::new(false, io::stderr()))?;
-    inform!("{}", post(actions.unwrap_or_default(), &key, park)?);
-    Ok(())
-}
-
 /// Countersigns pending notes and describes the outcome.
 fn post(
     actions: Vec<ConfirmedAction>,

@@ -15,6 +15,7 @@ use wattle_market::interval::LocalMonth;
 use wattle_office::billing_sheet::{Conversion, ConvertedRow, RowStatus, SheetAmounts, SheetStep};
 use wattle_office::entry::task;
 use wattle_office::layout::Attempt;
+use wattle_office::review::Confirmed;
 use wattle_office::{Fields, directory};
 use wattle_reports::comparison::Comparison;
 use wattle_words::shown;
@@ -25,7 +26,7 @@ use wattle_words::text::printable;
 use super::args::SheetArgs;
 use super::compare;
 use crate::shared::changes::replacement::sign_as_offices;
-use crate::shared::changes::review::{Gate, confirm_doubts};
+use crate::shared::changes::review::Gate;
 use crate::shared::client::accounts;
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
 use crate::shared::client::records::{NodeRecords, if_available, with_records};
@@ -93,9 +94,6 @@ pub(super) fn run(
     }
     let conversion = import.convert(&registry)?;
     import.show(&conversion, &registry)?;
-    let guesses = conversion.guesses();
-    confirm_doubts(&guesses, settings, true)?;
-    output.doubts.extend(guesses);
 
     let mut report = Report::of(&conversion, args);
     let mut step = import.sign_next(&conversion, &registry, output)?;
@@ -158,11 +156,11 @@ impl Import<'_> {
     /// Asks a terminal about each unclear payer, and returns the answers as options.
     fn ask_about_payers(&self, registry: &Registry) -> Result<Vec<String>, Failure> {
         let settings = self.park.settings;
-        if self.args.consent.yes || !question::is_possible(settings) {
+        if self.args.consent.yes.is_given() || !question::is_possible(settings) {
             return Ok(Vec::new());
         }
 
-        let conversion = self.convert(registry)?.awaiting_answers();
+        let conversion = self.convert(registry)?;
         let unclear = conversion
             .rows
             .iter()
@@ -234,11 +232,13 @@ impl Import<'_> {
             inform!("{}", tr!("note: {}", note));
         }
 
-        let open = conversion
+        let rows = conversion
             .rows
             .iter()
-            .filter_map(|row| Some((on_line(row, row.problem.as_ref()?), remedy(row))));
-        stop_at(open.collect(), Exit::Usage)
+            .filter(|row| row.question().is_none());
+        let open = rows.filter_map(|row| Some((on_line(row, row.problem.as_ref()?), remedy(row))));
+        stop_at(open.collect(), Exit::Usage)?;
+        self.args.consent.yes.check(&conversion.missing_facts())
     }
 
     /// Plans the next step, and signs it once its doubts are answered.
@@ -260,11 +260,14 @@ impl Import<'_> {
         );
         if !open.is_empty() {
             let doubts = Vec::from_iter(open.iter().flat_map(|it| it.doubts.clone()));
-            confirm_doubts(&doubts, self.park.settings, consent.yes || consent.dry_run)?;
+            consent.confirm(&doubts, self.park.settings)?;
             output.doubts.extend(doubts);
             for row in open {
                 let reason = self.args.replace.as_deref().unwrap_or_default();
-                fields = fields.with(&format!("checked:{}", row.title), 1);
+                fields = fields.with(
+                    &format!("checked:{}", row.title),
+                    Confirmed::of(&row.doubts),
+                );
                 fields = fields.with(&format!("reason:{}", row.title), reason);
             }
             step = self.plan(conversion, &fields, registry)?;

@@ -66,9 +66,6 @@ pub(crate) struct ReadArgs {
     /// A time-of-use register, such as valley=812.4kWh (repeatable)
     #[arg(long, value_name = "BAND=ENERGY", value_parser = band_register)]
     pub(crate) band: Vec<(usize, WattHours)>,
-    /// Accept time-of-use registers that do not add up to the total
-    #[arg(long)]
-    pub(crate) allow_mismatch: bool,
     /// Record the value as an interval meter's own, and not as read by a person
     #[arg(long, conflicts_with = "band")]
     pub(crate) automatic: bool,

@@ -6,7 +6,6 @@ use wattle_formats::event::{Reading, SignedEvent};
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::MeterId;
 use wattle_market::units::WattHours;
-use wattle_office::plan::DoubtCode;
 use wattle_office::plan::Plan;
 use wattle_office::plan::reading::{self, ReadingRequest};
 
@@ -52,9 +51,7 @@ pub(super) fn read(
     for (band, register) in &args.band {
         request.bands[*band] = Some(*register);
     }
-    let mut plan = plan(&request, args.register, &key, park, registry)?;
-    plan.answered
-        .extend(args.allow_mismatch.then_some(DoubtCode::BandMismatch));
+    let plan = plan(&request, args.register, &key, park, registry)?;
     Gate::with_key(park, registry, args.consent, key).run(plan, output)
 }
 

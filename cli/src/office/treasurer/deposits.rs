@@ -1,5 +1,4 @@
-//! Lists and confirms the deposits and credit notes that a browser signed, or reverses such a
-//! deposit.
+//! Lists the deposits and credit notes that a browser signed, or reverses such a deposit.
 
 use std::io::{self, Write};
 
@@ -9,9 +8,7 @@ use wattle_client::api::{Registry, UnconfirmedDeposits};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
-use wattle_formats::limits::ITEMS_MAX;
-use wattle_office::plan::Plan;
-use wattle_office::plan::{self, payout};
+use wattle_office::plan::{self, Plan};
 use wattle_reports::checks::participant::ParticipantLabel;
 use wattle_reports::labels::extent_text;
 use wattle_reports::payment::{self, Date};
@@ -44,23 +41,11 @@ pub(super) fn run(
         DepositsCommand::Reverse { entries, consent } => {
             let key = park.key(TREASURER_KEY)?;
             let found = park.private_client(key.clone()).unconfirmed_deposits()?;
-            let chosen = select(found.deposits, entries)?;
+            let chosen = accounts::select_deposits(found.deposits, entries)?;
             let steps = chosen.iter().map(|it| reversal(it, park.offset()));
             sign(steps.collect(), *consent, &key, park, registry, output)
         }
     }
-}
-
-/// Confirms deposits or credit notes with the treasurer's key, so that they can be paid out.
-pub(in crate::office) fn confirm(
-    credits: &[UnconfirmedDeposit],
-    park: &Park<'_>,
-    registry: &Registry,
-) -> Result<(), Failure> {
-    let key = park.key(TREASURER_KEY)?;
-    let steps = credits.chunks(ITEMS_MAX).map(confirmation).collect();
-    let mut output = Output::new(false, io::stderr());
-    sign(steps, Consent::default(), &key, park, registry, &mut output)
 }
 
 fn list(park: &Park<'_>, registry: &Registry, output: &mut Output<'_>) -> Result<(), Failure> {
@@ -103,35 +88,6 @@ fn sign(
         outcomes.push(recorded.outcome);
     }
     output.print(&outcomes, |writer| write!(writer, "{lines}"))
-}
-
-/// The deposits with these entries, all of which must be among them.
-pub(in crate::office) fn select(
-    mut deposits: Vec<UnconfirmedDeposit>,
-    entries: &[u64],
-) -> Result<Vec<UnconfirmedDeposit>, Failure> {
-    deposits.retain(|it| entries.contains(&it.entry));
-    match entries
-        .iter()
-        .find(|entry| deposits.iter().all(|it| it.entry != **entry))
-    {
-        Some(entry) => Err(Failure::usage(
-            tr!("entry {} is not an unconfirmed deposit", entry),
-            "wattle treasurer deposits list",
-        )),
-        None => Ok(deposits),
-    }
-}
-
-fn confirmation(deposits: &[UnconfirmedDeposit]) -> (Action, String) {
-    let action = Action::ConfirmDeposits(deposits.iter().map(UnconfirmedDeposit::id).collect());
-    (
-        action,
-        tr!(
-            "confirmed deposits of {}",
-            shown::amount(payout::total(deposits))
-        ),
-    )
 }
 
 fn reversal(deposit: &UnconfirmedDeposit, offset: i16) -> (Action, String) {

@@ -391,7 +391,7 @@ pub(super) fn remove(
         if question::ask_yes_no(settings, &format!("{what} {}", tr!("Continue?"))) != Some(true) {
             return Err(Failure::usage(
                 what,
-                tr!("check this, and add --yes if it is correct"),
+                tr!("check the ID, and add --yes to remove that node"),
             ));
         }
     }

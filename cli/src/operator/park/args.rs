@@ -12,6 +12,7 @@ use wattle_words::amount;
 
 use crate::shared::arguments::time_argument::Moment;
 use crate::shared::changes::export_price::ExportPriceArgs;
+use crate::shared::terminal::doubts::Yes;
 
 /// `wattle park …`.
 #[derive(Debug, Subcommand)]
@@ -138,9 +139,8 @@ pub(crate) struct ParkInitArgs {
     #[arg(long)]
     pub(crate) no_passphrase: bool,
 
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) yes: Yes,
 }
 
 /// `wattle park list`.

@@ -24,7 +24,7 @@ use wattle_words::display_name;
 use zeroize::Zeroizing;
 
 use super::args::ParkInitArgs;
-use crate::shared::changes::{export_price, review};
+use crate::shared::changes::export_price;
 use crate::shared::client::park::{REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
 use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
 use crate::shared::files::settings::Settings;
@@ -232,7 +232,7 @@ impl Founding<'_> {
         let draft = self.draft(nodes)?.0;
         Locality::of(self.args, self.file)?.describe(&draft);
         let doubts = review_new_park(&draft, &defaults::TERMS, &defaults::tariff().workdays());
-        review::confirm_doubts(&doubts, self.settings, self.args.yes)?;
+        self.args.yes.confirm(&doubts, Some(self.settings))?;
         output.doubts.extend(doubts);
         secret::new_passphrase(self.settings, self.args.no_passphrase)
     }

@@ -77,7 +77,7 @@ impl Procedure<'_> {
         {
             return Err(Failure::usage(
                 tr!("nothing was signed"),
-                tr!("check this, and add --yes if it is correct"),
+                tr!("check the keys above, and add --yes to replace them"),
             ));
         }
         exposure.write(self.settings)?;

@@ -15,6 +15,7 @@ use crate::shared::arguments::time_argument::Moment;
 use crate::shared::changes::export_price::ExportPriceArgs;
 use crate::shared::changes::review::ReviewArgs;
 use crate::shared::files::tariff_file::TariffPrices;
+use crate::shared::terminal::doubts::Yes;
 
 /// `wattle registrar …`.
 #[derive(Debug, Subcommand)]
@@ -138,9 +139,8 @@ pub(crate) struct StartArgs {
     #[arg(long, value_enum, conflicts_with = "no_month_close")]
     pub(crate) hand_read_pool: Option<Switch>,
 
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) yes: Yes,
 
     /// List the missing setup steps without signing anything
     #[arg(long)]
@@ -181,9 +181,8 @@ pub(crate) struct RegistryImportArgs {
     #[arg(long)]
     pub(crate) no_passphrase: bool,
 
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) yes: Yes,
 
     /// Preview the registrations without signing anything
     #[arg(long)]

@@ -93,7 +93,10 @@ pub(super) fn run(
         .reason
         .clone()
         .or(past.map(|_| tenants::move_in_reason()));
-    start.stated_reason = args.reason.clone().or(args.yes.then(String::new));
+    start.stated_reason = args
+        .reason
+        .clone()
+        .or(args.yes.is_given().then(String::new));
     start.read_mode = args.read;
     start.changes_from = args.from.map(|_| default);
     if let Some(key) = registry
@@ -162,14 +165,18 @@ pub(super) fn run(
     } else {
         Some(park.key(REGISTRAR_KEY)?)
     };
-    let shown_only = Consent::new(args.yes, args.dry_run || changes.stop.is_some());
+    let shown_only = if changes.stop.is_some() {
+        Consent::PREVIEW
+    } else {
+        Consent::new(args.yes, args.dry_run)
+    };
     let mut gate = Gate::with_key(
         park,
         registry,
         shown_only,
         key.clone().or_else(|| office_key(park).ok()),
     );
-    if !args.yes && !args.dry_run && question::is_possible(settings) {
+    if !args.yes.is_given() && !args.dry_run && question::is_possible(settings) {
         meter_file::show(&Vec::from_iter(
             work.new_meters.iter().map(|it| it.1.clone()),
         ));
@@ -235,7 +242,12 @@ pub(super) fn run(
         _ => None,
     }));
     match key.filter(|_| !args.dry_run) {
-        Some(key) => credit_offer::offer(&new_tenants, !args.yes, &key, &Park::open(settings)?),
+        Some(key) => credit_offer::offer(
+            &new_tenants,
+            !args.yes.is_given(),
+            &key,
+            &Park::open(settings)?,
+        ),
         None => Ok(()),
     }
 }
@@ -252,7 +264,7 @@ fn read_rows(
     };
     let rows = read(&args.words)?;
     let names = tenants::main_meter_candidates(&rows, park);
-    if names.is_empty() || args.yes || !question::is_possible(settings) {
+    if names.is_empty() || args.yes.is_given() || !question::is_possible(settings) {
         return Ok(rows);
     }
 
@@ -271,7 +283,7 @@ fn read_rows(
 
 /// A script gets interval meters, and is told so.
 fn ask_read_mode(args: &RegistryImportArgs, settings: &Settings) -> Option<ReadMode> {
-    if args.yes || !question::is_possible(settings) {
+    if args.yes.is_given() || !question::is_possible(settings) {
         let note = tr!(
             "The list has no mode, so its new meters report every 15 minutes. If they are read by \
              hand, add --read day-shift."

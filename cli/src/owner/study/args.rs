@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use crate::shared::arguments::typed_tariff::TypedTariff;
+use crate::shared::terminal::doubts::Yes;
 use crate::shared::terminal::failure::Failure;
 use clap::{ArgGroup, Args as ClapArgs};
 use tr::tr;
@@ -91,9 +92,8 @@ pub(crate) struct StudyArgs {
     /// Write only this tenant's page to the report file
     #[arg(long, value_name = "NAME")]
     pub(crate) tenant: Option<String>,
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) yes: Yes,
     /// An export's tariff and holidays, unless an option gives another tariff.
     #[arg(skip)]
     pub(super) recorded_tariff: Option<NamedTariff>,

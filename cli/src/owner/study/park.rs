@@ -121,7 +121,7 @@ impl Park {
                 _ => tr!("Tenant"),
             };
             how.push(tr!("{0}: {1}", role, name));
-            if !args.yes {
+            if !args.yes.is_bare() {
                 balance::check_balance(series)?;
             }
             if *is_main { &mut mains } else { &mut points }.push(builder.point(series)?);
@@ -142,7 +142,7 @@ impl Park {
             points.push(plant);
             is_open.push(false);
         }
-        if !args.yes {
+        if !args.yes.is_bare() {
             balance::check_purchases(&file.series)?;
             check_coverage(&builder.is_read)?;
             builder.check_each_coverage(&file.series)?;
@@ -388,7 +388,7 @@ fn builder(
         .iter()
         .filter(|it| is_curve(it) || has_bands(it))
         .count();
-    if !args.yes && count * curves > 2 * input::READINGS_MAX {
+    if !args.yes.is_bare() && count * curves > 2 * input::READINGS_MAX {
         return Err(input::too_large());
     }
     let intervals = || (period.start.0..period.end.0).map(DeliveryInterval);

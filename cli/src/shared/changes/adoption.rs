@@ -107,7 +107,7 @@ pub(crate) fn adopt(
 
     // A meter's last register can show that it was replaced, which raises further questions.
     let mut asked = Vec::new();
-    let mut is_asking = !consent.yes && question::is_possible(park.settings);
+    let mut is_asking = !consent.yes.is_given() && question::is_possible(park.settings);
     while is_asking {
         let mut open = with_records(park, &registry, &key, |records| {
             adoption::questions(meters, &answers, office, records)
@@ -128,7 +128,7 @@ pub(crate) fn adopt(
         .run(plan, output)?;
 
     // Tenants can trade as soon as their meters report.
-    if !consent.yes && !consent.dry_run && !output.is_json() {
+    if !consent.yes.is_given() && !consent.dry_run {
         last_bill::offer(park.settings);
     }
     Ok(())

@@ -14,6 +14,7 @@ use wattle_words::text::one_line;
 use crate::shared::changes::review::{Consent, Gate};
 use crate::shared::client::park::{Park, TREASURER_KEY};
 use crate::shared::client::records::with_records;
+use crate::shared::terminal::doubts::Yes;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::question;
@@ -71,7 +72,7 @@ pub(crate) fn offer(
 
     let done = tr!("Credit limits changed: {}", plan.actions.len());
     let treasurer = park.own_key(TREASURER_KEY)?;
-    Gate::with_key(park, &registry, Consent::new(true, false), treasurer).run_saying(
+    Gate::with_key(park, &registry, Consent::new(Yes::ALL, false), treasurer).run_saying(
         plan,
         &done,
         &mut Output::new(false, io::stderr()),

@@ -7,7 +7,9 @@ use wattle_client::outbox::placed_orders;
 use wattle_client::{ClientError, Outcome};
 use wattle_formats::event::{Action, OrderChange, OrderId, SignedEvent};
 use wattle_formats::keys::{PublicKey, SigningKey};
+use wattle_office::plan::order::FailedOrder;
 
+use crate::shared::arguments::order_name::short;
 use crate::shared::changes::review::warn;
 use crate::shared::client::park::{Park, RecordedEvent};
 use crate::shared::terminal::failure::Failure;
@@ -104,23 +106,32 @@ pub(crate) fn open_orders(park: &Park<'_>, key: &SigningKey) -> Result<Vec<OpenO
     Ok(open)
 }
 
-/// All failed orders that count: the unconfirmed ones, and those that are open as they were typed.
-pub(crate) fn counting(key: &SigningKey, park: &Park<'_>) -> Result<Vec<OpenOrder>, Failure> {
+/// All failed orders that count: those that are unconfirmed, open as they were typed, or filled.
+pub(crate) fn counting(key: &SigningKey, park: &Park<'_>) -> Result<Vec<FailedOrder>, Failure> {
     Ok(counting_among(&failed(park)?, key, park))
 }
 
-fn counting_among(events: &[SignedEvent], key: &SigningKey, park: &Park<'_>) -> Vec<OpenOrder> {
+fn counting_among(events: &[SignedEvent], key: &SigningKey, park: &Park<'_>) -> Vec<FailedOrder> {
     let typed = Vec::from_iter(events.iter().flat_map(orders));
-    if typed.is_empty() {
-        return typed;
-    }
-
-    // Without the ledger's list, any of them may be open.
-    let Ok(mut open) = open_orders(park, key) else {
-        return typed;
+    let intervals = || typed.iter().map(|order| order.interval);
+    let Some((from, to)) = intervals().min().zip(intervals().max()) else {
+        return Vec::new();
     };
-    open.retain(|open| typed.iter().any(|order| is_unchanged(order, open)));
-    open
+
+    // Without the ledger's lists, any of them may be open.
+    let open = open_orders(park, key).unwrap_or_else(|_| typed.clone());
+    let client = park.private_client(key.clone());
+    let holder = park.holder(&key.public()).ok();
+    let fills = holder.and_then(|id| client.trades(id, from, to).ok());
+    let fills = fills.map(|fills| fills.trades).unwrap_or_default();
+
+    let counted = |mut typed: OpenOrder| {
+        let is_open = open.iter().any(|open| is_unchanged(&typed, open));
+        let has_traded = fills.iter().any(|fill| fill.order == typed.order);
+        typed.order = short(&typed.order, &key.public());
+        (is_open || has_traded).then_some(FailedOrder { typed, is_open })
+    };
+    typed.into_iter().filter_map(counted).collect()
 }
 
 /// The last change of an order that is still queued, and that a new one would therefore follow.

@@ -182,7 +182,7 @@ pub(crate) fn meter(args: &MeterArgs, from: DeliveryInterval, registry: &Registr
         kind: args.kind.into(),
         key: args.meter_key,
         from,
-        register: args.register,
+        register: args.register.unwrap_or_default(),
         rated_w: args.rated,
     }
 }

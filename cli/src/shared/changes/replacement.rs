@@ -43,7 +43,7 @@ pub(crate) enum Extent {
 impl ReplaceArgs {
     /// Whether the user has asked for a replacement, or will be asked.
     pub(crate) fn is_allowed(self, consent: Consent, park: &Park<'_>) -> bool {
-        self.replace.is_some() || !consent.yes && question::is_possible(park.settings)
+        self.replace.is_some() || !consent.yes.is_given() && question::is_possible(park.settings)
     }
 
     /// Warns of the values that were corrected before, and lets a person restore them.
@@ -55,7 +55,11 @@ impl ReplaceArgs {
             .iter()
             .for_each(|it| review::warn(&replacement::outdated(it)));
         let asked = || question::ask_yes_no(park.settings, &tr!("Apply these values anyway?"));
-        if !outdated.is_empty() && !consent.yes && !consent.dry_run && asked() == Some(true) {
+        if !outdated.is_empty()
+            && !consent.yes.is_given()
+            && !consent.dry_run
+            && asked() == Some(true)
+        {
             return Replace::All;
         }
         if !outdated.is_empty() {

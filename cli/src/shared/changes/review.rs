@@ -12,21 +12,20 @@ use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
-use wattle_office::plan::{Doubt, DoubtCode, Plan, prices};
+use wattle_office::plan::{Doubt, Plan, prices};
 use wattle_words::text::printable;
 
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TENANT_KEY};
 use crate::shared::files::settings::Settings;
+use crate::shared::terminal::doubts::Yes;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
-use crate::shared::terminal::question;
 
 /// Options of every command that signs a value.
 #[derive(Debug, Clone, Copy, Default, ClapArgs)]
 pub(crate) struct Consent {
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) yes: Yes,
     /// Show the change without signing it
     #[arg(long)]
     pub(crate) dry_run: bool,
@@ -43,8 +42,20 @@ pub(crate) struct ReviewArgs {
 }
 
 impl Consent {
-    pub(crate) fn new(yes: bool, dry_run: bool) -> Consent {
+    /// For a preview of something that this run will not sign.
+    pub(crate) const PREVIEW: Consent = Consent {
+        yes: Yes::ALL,
+        dry_run: true,
+    };
+
+    pub(crate) fn new(yes: Yes, dry_run: bool) -> Consent {
         Consent { yes, dry_run }
+    }
+
+    /// Shows doubts, and fails unless they are confirmed. A dry run asks nobody.
+    pub(crate) fn confirm(self, doubts: &[Doubt], settings: &Settings) -> Result<(), Failure> {
+        self.yes
+            .confirm(doubts, (!self.dry_run).then_some(settings))
     }
 }
 
@@ -53,51 +64,6 @@ impl From<Consent> for ReviewArgs {
         let reason = None;
         ReviewArgs { reason, consent }
     }
-}
-
-/// Asks a terminal about any doubt. A script stops only if its input is probably wrong.
-pub(crate) fn confirm_doubts(
-    doubts: &[Doubt],
-    settings: &Settings,
-    yes: bool,
-) -> Result<(), Failure> {
-    let text = |doubt: &Doubt| format!("{} [{}]", doubt.text, doubt.code.name());
-    let can_ask = !yes && question::is_possible(settings);
-    let stop = doubts
-        .iter()
-        .find(|it| it.is_probably_wrong && !yes && !can_ask);
-    doubts
-        .iter()
-        .filter(|it| Some(*it) != stop)
-        .for_each(|it| warn(&text(it)));
-    let declined = || {
-        doubts
-            .first()
-            .filter(|_| can_ask && question::ask_yes_no(settings, &tr!("Continue?")) != Some(true))
-    };
-    let Some(doubt) = stop.or_else(declined) else {
-        return Ok(());
-    };
-    let remedy = match doubt.code {
-        DoubtCode::RepeatedReference => {
-            tr!("check the bank statement, and add --again if this is a separate transfer")
-        }
-        DoubtCode::BidTooHigh | DoubtCode::OfferTooLow => tr!(
-            "enter the price in CNY/kWh, such as 0.55 for 55 fen, or confirm this price \
-             with --yes"
-        ),
-        DoubtCode::UnstatedPrices => tr!(
-            "ask the office to enter the utility's prices. Until then, a script needs a limit of \
-             its own instead of --price pool, or --yes"
-        ),
-        DoubtCode::UnconfirmedOrder => tr!("run that command, or add --yes to have both orders"),
-        DoubtCode::StatedEnergy => tr!(
-            "correct the row or the ratio, or add --yes to bill the readings. If a column means \
-             something else, drop it with --as column:NAME=ignore"
-        ),
-        _ => tr!("check this, and add --yes if it is correct"),
-    };
-    Err(Failure::usage(text(doubt), remedy))
 }
 
 pub(crate) fn warn(what: &str) {

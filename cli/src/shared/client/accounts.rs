@@ -1,5 +1,6 @@
 //! Fetches participants' accounts and bills.
 
+use futures::FutureExt as _;
 use tr::tr;
 use wattle_client::api::{Balance, Position};
 use wattle_client::api::{Days, Draft, SettledLine, Statement};
@@ -8,14 +9,14 @@ use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Money;
-use wattle_office::plan::documents::BillSource;
+use wattle_office::plan::documents::{self, Detail, UnbalancedBill, Usage};
 use wattle_office::plan::payout;
+use wattle_office::records::Notices;
 use wattle_office::{Park, Period};
 use wattle_reports::account::Customer;
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::invoice::Bill;
 use wattle_reports::usage::{Settled, Totals};
-use wattle_words::moment::of_month;
 
 use crate::shared::client::park::parts;
 use crate::shared::terminal::failure::{Exit, Failure};
@@ -54,17 +55,23 @@ pub(crate) fn draft(client: &Client, participant: Option<ParticipantId>) -> Resu
     })
 }
 
-/// A month's bill or draft, unless the customer has no charges in it. With `all_lines`, a closed
-/// bill includes its settled intervals even if its quantities do not depend on them.
-pub(crate) fn bill(
-    client: &Client,
-    customer: &Customer,
-    month: LocalMonth,
-    draft: Option<&Draft>,
-    all_lines: bool,
-    park: Park<'_>,
-) -> Result<Option<Bill>, Failure> {
-    let invalid = || {
+/// Reads a bill's usage from a node.
+struct NodeUsage<'a>(&'a Client);
+
+impl Usage for NodeUsage<'_> {
+    type Error = Failure;
+
+    async fn lines(&self, id: ParticipantId, period: Period) -> Result<Vec<SettledLine>, Failure> {
+        lines(self.0, id, period)
+    }
+
+    async fn days(&self, id: ParticipantId, period: Period) -> Result<Days, Failure> {
+        Ok(daily_totals(self.0, id, period)?)
+    }
+}
+
+impl From<UnbalancedBill> for Failure {
+    fn from(_: UnbalancedBill) -> Failure {
         Failure::new(
             Exit::Failure,
             tr!("the node returned a bill whose items do not add up to its total"),
@@ -73,18 +80,55 @@ pub(crate) fn bill(
                  PATH"
             ),
         )
-    };
-    let Some(source) = BillSource::select(customer, month, draft, park) else {
-        return Ok(None);
-    };
-    let period = of_month(month, park.offset()).ok_or_else(invalid)?;
-    let lines = (all_lines || source.needs_lines()).then(|| lines(client, customer.id, period));
-    let mut bill = source.bill(lines.transpose()?, park).ok_or_else(invalid)?;
-
-    if let Some(period) = bill.missing_days() {
-        bill.add_days(&daily_totals(client, customer.id, period)?);
     }
-    Ok(Some(bill))
+}
+
+/// See [`documents::bills`].
+pub(crate) fn bills(
+    client: &Client,
+    customers: &[Customer],
+    month: (LocalMonth, Option<&Draft>),
+    detail: Detail,
+    park: Park<'_>,
+) -> Result<Vec<Bill>, Failure> {
+    completed(documents::bills(
+        customers,
+        month,
+        detail,
+        &NodeUsage(client),
+        park,
+    ))
+}
+
+/// A customer's bill or draft, unless it has no charges in that month.
+pub(crate) fn bill(
+    client: &Client,
+    customer: &Customer,
+    month: (LocalMonth, Option<&Draft>),
+    detail: Detail,
+    park: Park<'_>,
+) -> Result<Option<Bill>, Failure> {
+    Ok(bills(client, std::slice::from_ref(customer), month, detail, park)?.pop())
+}
+
+/// See [`documents::notices`].
+pub(crate) fn notices(
+    client: &Client,
+    notices: &Notices,
+    customers: &[Customer],
+    park: Park<'_>,
+) -> Result<Vec<Bill>, Failure> {
+    completed(documents::notices(
+        notices,
+        customers,
+        &NodeUsage(client),
+        park,
+    ))
+}
+
+fn completed<T>(work: impl Future<Output = T>) -> T {
+    work.now_or_never()
+        .expect("a client blocks until it has an answer")
 }
 
 /// A participant's daily totals for a period of any length.
@@ -168,16 +212,8 @@ pub(crate) fn summary(
     let position = client.position(id)?;
     let customer = customer(client, id, park)?;
     let mut posted = client.balance(id)?;
-    if let Some(position) = position {
-        position.align(&mut posted);
-    }
-
-    let unbilled = position.map(|it| it.unbilled).unwrap_or_default();
-    Ok((
-        AccountSummary::new(&customer, &posted, unbilled, park.today()),
-        position,
-        posted,
-    ))
+    let summary = documents::balance(&customer, position, &mut posted, park.today());
+    Ok((summary, position, posted))
 }
 
 /// The unconfirmed deposits that a client may see.
@@ -214,4 +250,22 @@ fn days((from, to): Period) -> impl Iterator<Item = Period> {
         .step_by(INTERVALS_AT_ONCE as usize)
         .map(DeliveryInterval);
     starts.map(move |first| (first, to.min(first.plus(INTERVALS_AT_ONCE - 1))))
+}
+
+/// The deposits with these entries, all of which must be among them.
+pub(crate) fn select_deposits(
+    mut deposits: Vec<UnconfirmedDeposit>,
+    entries: &[u64],
+) -> Result<Vec<UnconfirmedDeposit>, Failure> {
+    deposits.retain(|it| entries.contains(&it.entry));
+    match entries
+        .iter()
+        .find(|entry| deposits.iter().all(|it| it.entry != **entry))
+    {
+        Some(entry) => Err(Failure::usage(
+            tr!("entry {} is not an unconfirmed deposit", entry),
+            "wattle treasurer deposits list",
+        )),
+        None => Ok(deposits),
+    }
 }

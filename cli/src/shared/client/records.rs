@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use tr::tr;
 use wattle_client::api::{
-    BillingStatus, ClosedMonth, DraftMonth, MeterRegisters, OpenOrder, RECOVERY_PENDING, Registry,
+    BillingStatus, ClosedMonth, DraftMonth, MeterRegisters, RECOVERY_PENDING, Registry,
 };
 use wattle_client::api::{ChangeReport, Declarations};
 use wattle_client::{Client, ClientError};
@@ -27,7 +27,6 @@ use wattle_office::records::{Drafting, trial};
 use wattle_office::review::{Impact, Trial};
 use wattle_office::{MeterKey, Period, Records};
 use wattle_reports::account::Customer;
-use wattle_reports::balance::AccountSummary;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 
 use crate::shared::client::accounts;
@@ -321,22 +320,6 @@ impl Records for NodeRecords<'_> {
 
     fn own_tariffs(&self) -> Option<Vec<wattle_client::api::RegisteredTariff>> {
         self.fetch(Client::own_tariffs)
-    }
-
-    fn open_orders(&self) -> Vec<OpenOrder> {
-        let holder = self
-            .signer
-            .as_ref()
-            .and_then(|(_, key)| self.park.holder(&key.public()).ok());
-        let open = holder.and_then(|id| self.fetch(|client| client.orders(id)));
-        open.map(|it| it.orders).unwrap_or_default()
-    }
-
-    fn own_account(&self) -> Option<AccountSummary> {
-        let id = self.park.holder(&self.signer.as_ref()?.1.public()).ok()?;
-        let (account, ..) =
-            self.fetch(|client| accounts::summary(client, id, self.park.office(self.registry)))?;
-        Some(account)
     }
 
     fn correction(

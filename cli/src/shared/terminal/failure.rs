@@ -1,5 +1,7 @@
 //! Command failures: the error, the suggested next step and the exit code.
 
+pub(crate) mod stops;
+
 use std::error::Error;
 use std::fmt::{self, Display, Formatter};
 use std::io::{self, Write as _};
@@ -14,8 +16,12 @@ use wattle_client::keyfile::KeyFileError;
 use wattle_client::outbox::OutboxError;
 use wattle_formats::export::EntriesError;
 use wattle_formats::rejection::Rejection;
+use wattle_office::plan::Doubt;
+use wattle_office::review::Confirmed;
 use wattle_words::language::{Language, current_language, translated};
 use wattle_words::text::printable;
+
+use stops::{coded_text, remedy};
 
 /// The exit code, by which scripts distinguish failures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,6 +60,10 @@ pub(crate) struct Diagnostic {
     pub(crate) chain: Vec<String>,
     /// The suggested next step.
     pub(crate) next: String,
+    /// The other stops that the next step also answers.
+    others: Vec<String>,
+    /// The doubts of a review that stopped the command.
+    pub(crate) doubts: Vec<Doubt>,
 }
 
 impl Failure {
@@ -72,9 +82,29 @@ impl Failure {
 
     /// A failure without further causes.
     pub(crate) fn new(exit: Exit, what: impl Into<String>, next: impl Into<String>) -> Failure {
-        let chain = vec![what.into()];
-        let next = next.into();
-        Failure::Described(Box::new(Diagnostic { exit, chain, next }))
+        Failure::with_causes(exit, vec![what.into()], next.into())
+    }
+
+    fn with_causes(exit: Exit, chain: Vec<String>, next: String) -> Failure {
+        Failure::Described(Box::new(Diagnostic {
+            exit,
+            chain,
+            next,
+            others: Vec::new(),
+            doubts: Vec::new(),
+        }))
+    }
+
+    /// The `stops` among a review's doubts. `confirmed` is what the command has confirmed already.
+    pub(crate) fn stopped(stops: &[Doubt], doubts: &[Doubt], confirmed: Confirmed) -> Failure {
+        let mut others = Vec::from_iter(stops.iter().map(coded_text));
+        Failure::Described(Box::new(Diagnostic {
+            exit: Exit::Usage,
+            chain: vec![others.remove(0)],
+            next: remedy(stops, confirmed),
+            others,
+            doubts: doubts.to_vec(),
+        }))
     }
 
     /// A usage error that is detected after parsing.
@@ -98,8 +128,7 @@ impl Failure {
             chain.push(translated(&cause.to_string()));
             source = cause.source();
         }
-        let next = next.to_owned();
-        Failure::Described(Box::new(Diagnostic { exit, chain, next }))
+        Failure::with_causes(exit, chain, next.to_owned())
     }
 
     /// A file that could not be read or written.
@@ -112,8 +141,7 @@ impl Failure {
             | io::ErrorKind::FileTooLarge => tr!("check that this is the right file"),
             _ => tr!("check the path, its permissions and free disk space"),
         };
-        let exit = Exit::Failure;
-        Failure::Described(Box::new(Diagnostic { exit, chain, next }))
+        Failure::with_causes(Exit::Failure, chain, next)
     }
 
     /// A rejection by a ledger rule.
@@ -164,6 +192,9 @@ impl Display for Failure {
             };
             writeln!(formatter, "{head}{}", printable(line))?;
         }
+        for other in &told.others {
+            writeln!(formatter, "{}{}", tr!("error: "), printable(other))?;
+        }
         writeln!(formatter, "{}{}", tr!("  next: "), printable(&told.next))
     }
 }
@@ -192,6 +223,9 @@ impl From<Rejection> for Failure {
 
 impl From<wattle_office::plan::Refusal> for Failure {
     fn from(refusal: wattle_office::plan::Refusal) -> Failure {
+        if !refusal.missing.is_empty() {
+            return Failure::stopped(&refusal.missing, &refusal.missing, Confirmed::default());
+        }
         match (refusal.rule, refusal.remedy) {
             (Some(rule), None) => rule.into(),
             (Some(rule), Some(remedy)) if refusal.what == translated(rule.sentence()) => {

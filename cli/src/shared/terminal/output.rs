@@ -51,6 +51,7 @@ pub(crate) enum PageFormat {
 pub(crate) struct Output<'a> {
     json: bool,
     is_verbose: bool,
+    has_printed: bool,
     /// The park's UTC offset, if JSON shows times beside interval numbers.
     times_offset: Option<i16>,
     writer: Box<dyn Write + 'a>,
@@ -67,6 +68,7 @@ impl<'a> Output<'a> {
         Output {
             json,
             is_verbose: false,
+            has_printed: false,
             times_offset: None,
             writer,
             doubts: Vec::new(),
@@ -113,6 +115,7 @@ impl<'a> Output<'a> {
         value: &T,
         text: impl FnOnce(&mut dyn Write) -> io::Result<()>,
     ) -> Result<(), Failure> {
+        self.has_printed = true;
         let has_additions =
             !self.doubts.is_empty() || self.effect.is_some() || self.times_offset.is_some();
         if self.json && has_additions {
@@ -192,6 +195,19 @@ impl<'a> Output<'a> {
             times::add(&mut value, offset);
         }
         Ok(value)
+    }
+
+    /// Gives a script the doubts that stopped its command, unless it has got a result.
+    pub(crate) fn print_stop(&mut self, failure: &Failure) -> Result<(), Failure> {
+        if let Failure::Described(told) = failure
+            && !told.doubts.is_empty()
+            && !self.has_printed
+        {
+            self.doubts.retain(|doubt| !told.doubts.contains(doubt));
+            self.doubts.extend_from_slice(&told.doubts);
+            self.print(&json!({}), |_| Ok(()))?;
+        }
+        Ok(self.writer.flush()?)
     }
 
     /// Flushes the output.

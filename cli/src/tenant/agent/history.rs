@@ -50,6 +50,8 @@ pub(super) struct SiteHistory {
     pub(super) speed: u64,
     /// The next interval that is open for orders.
     pub(super) next_open: DeliveryInterval,
+    /// Whether the office has stated the retail prices, from which every limit follows.
+    pub(super) has_stated_prices: bool,
     /// Its expected pool price.
     pub(super) pool_price: Option<Price>,
     /// The wheeling charge of each interval in the planning horizon.
@@ -203,6 +205,11 @@ impl SiteHistory {
             park_time: park.status.park_time_ms,
             speed: park.status.speed(),
             next_open: park.status.next_open(),
+            has_stated_prices: !price_basis::of_market(
+                park.status.next_open(),
+                park.office(&registry),
+            )
+            .is_unstated(),
             pool_price: expected.map(|it| it.price),
             wheeling: wheeling.collect(),
             meter,
@@ -367,6 +374,7 @@ impl SiteHistory {
             sell: Price(400_000),
         };
         SiteHistory {
+            has_stated_prices: true,
             point: PointId(1),
             now,
             load: Series::of_readings(&load.collect::<Vec<_>>()).unwrap(),

@@ -228,7 +228,7 @@ fn step(
         for run in loads.runs_starting_at(&plan, history.now, &asked) {
             inform!("{}", run.text(history.offset));
         }
-        let (order, wanted) = if way.trades {
+        let (order, wanted) = if way.trades && history.has_stated_prices {
             (
                 order(&history, &load, sun.as_ref(), &asked)
                     .and_then(|it| it.within_plan(&plan, site, held)),

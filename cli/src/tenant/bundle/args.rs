@@ -9,6 +9,7 @@ use wattle_words::amount;
 use super::leg::Legs;
 use crate::shared::arguments::order_name::OrderName;
 use crate::shared::client::park::RangeArgs;
+use crate::shared::terminal::doubts::Yes;
 
 /// `wattle bundle …`.
 #[derive(Debug, Subcommand)]
@@ -50,9 +51,8 @@ pub(crate) struct BundlePlaceArgs {
     #[arg(long, value_name = "CNY", value_parser = amount::money, allow_hyphen_values = true)]
     pub(crate) limit: Money,
 
-    /// Skip the confirmation of a limit far above the retail price or far below the feed-in price
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) yes: Yes,
 
     /// Show the maximum cost without signing or sending anything
     #[arg(long)]

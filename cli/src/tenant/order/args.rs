@@ -2,10 +2,12 @@
 
 use clap::{ArgGroup, Args as ClapArgs, Subcommand};
 use wattle_market::units::{Price, WattHours};
+use wattle_office::plan::order::Limit;
 use wattle_words::amount;
 
 use crate::shared::arguments::order_name::OrderName;
 use crate::shared::arguments::time_argument::TimeRange;
+use crate::shared::terminal::doubts::Yes;
 
 /// `wattle order …`.
 #[derive(Debug, Subcommand)]
@@ -67,9 +69,8 @@ pub(crate) struct OrderOptions {
     #[arg(long)]
     pub(crate) dry_run: bool,
 
-    /// Skip the confirmation of a limit far above the retail price or far below the feed-in price
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) yes: Yes,
 }
 
 /// `wattle cancel`.
@@ -105,9 +106,8 @@ pub(crate) struct ChangeArgs {
         allow_hyphen_values = true)]
     pub(crate) limit: Option<Price>,
 
-    /// Skip the confirmation of a limit far above the retail price or far below the feed-in price
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) yes: Yes,
 }
 
 /// The orders that `wattle cancel` selects without their IDs.
@@ -120,13 +120,6 @@ pub(crate) struct CancelAllArgs {
     /// Cancel only orders for this interval or range, such as 11:00 or 'tomorrow 11:00-14:00'
     #[arg(long, visible_alias = "at", value_name = "TIME")]
     pub(crate) interval: Option<TimeRange>,
-}
-
-/// A limit price.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum Limit {
-    Fixed(Price),
-    Pool,
 }
 
 fn limit(text: &str) -> Result<Limit, String> {

@@ -42,8 +42,8 @@ pub(crate) fn cancel(
     let orders = orders.collect::<Result<Vec<OrderId>, _>>()?;
     let ids = Vec::from_iter(orders.iter().map(OrderId::to_string));
 
-    // Skip this check in JSON mode, or if the orders cannot be read, and let the ledger decide.
-    if let Some(open) = open_orders(park, &key).ok().filter(|_| !output.is_json()) {
+    // If the orders cannot be read, the ledger decides.
+    if let Ok(open) = open_orders(park, &key) {
         for (name, id) in args.orders.iter().zip(&ids) {
             if open.iter().all(|known| known.order != *id) {
                 return Err(not_open(&name.to_string()));

@@ -3,15 +3,16 @@
 use tr::tr;
 use wattle_formats::event::OrderChange;
 use wattle_office::plan::order as planner;
-use wattle_office::plan::order::Trader;
 use wattle_words::shown;
 
 use super::args::ChangeArgs;
-use super::{not_open, now};
+use super::not_open;
 use crate::shared::changes::failed_orders::{self, open_orders};
 use crate::shared::changes::review::Consent;
 use crate::shared::changes::review::Gate;
+use crate::shared::client::market::pool_history;
 use crate::shared::client::park::{Park, TENANT_KEY};
+use crate::shared::client::trader::with_trader;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 
@@ -42,21 +43,19 @@ pub(super) fn change(
         ),
     };
     let registry = park.registry()?;
-    let now = now(park);
-    let balance = park
-        .private_client(key.clone())
-        .balance(park.holder(&key.public())?)?;
-    let mut trader = Trader::new(&now, None);
-    trader.funds = Some((&orders, balance.available));
-    let plan = planner::amend(
-        vec![OrderChange {
-            order,
-            quantity,
-            limit,
-        }],
-        trader,
-        park.office(&registry),
-    );
+    let changes = vec![OrderChange {
+        order,
+        quantity,
+        limit,
+    }];
+    let plan = with_trader(
+        Some(&key),
+        None,
+        &pool_history(park)?,
+        park,
+        &registry,
+        |trader| planner::amend(changes, trader, park.office(&registry)),
+    )?;
     let done = tr!(
         "Order {0} is now for {1} at {2}.",
         args.order,

@@ -130,9 +130,7 @@ pub(super) fn schedule(
         Some(path) => schedule::read(path)?,
         None => args.entries.clone(),
     };
-    if !output.is_json() {
-        schedule::check(&entries)?;
-    }
+    schedule::check(&entries)?;
     let point = own_point(args.point, settings)?;
     let result = if entries.is_empty() {
         tr!("Point {} now has no weekly schedule.", point.0)

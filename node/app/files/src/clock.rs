@@ -10,7 +10,7 @@ pub(crate) const DAY: i64 = 24 * 60;
 const INTERVAL: i64 = 15;
 
 /// The UTC offsets of a file's times, and when each took effect.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Clock {
     /// Sorted pairs of a minute since 1970 and the UTC offset in minutes from then on.
     offsets: Vec<(i64, i64)>,

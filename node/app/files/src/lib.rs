@@ -106,6 +106,24 @@ pub fn set_translator(translator: impl tr::Translator + 'static) {
     tr::set_translator!(translator);
 }
 
+/// The series of a file that read exactly 0 for a while.
+#[derive(Debug, Clone, Default, serde::Serialize, serde::Deserialize)]
+pub struct Zeros {
+    places: Vec<usize>,
+    clock: Clock,
+}
+
+impl Zeros {
+    /// Their flags, given what the meter of each of the file's series measures. A plant's night and
+    /// the main meter's hours of export are no missing data.
+    pub fn flags(&self, series: &[Series], registered: &[Option<MeterKind>]) -> Vec<Flag> {
+        let places = self.places.iter().filter(|place| **place < series.len());
+        places
+            .filter_map(|place| findings::zeros(*place, series, registered, &self.clock))
+            .collect()
+    }
+}
+
 /// What was read from a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MeterFile {
@@ -141,17 +159,14 @@ impl MeterFile {
         open.map(error).collect()
     }
 
-    /// Judges the flagged zeros again, given what the meter of each series measures. A plant's
-    /// night and the main meter's hours of export are no missing data.
-    pub fn excuse_zeros(&mut self, registered: &[Option<MeterKind>]) {
-        let judged = |flag: Flag| match flag.series {
-            Some(place) if flag.kind == FlagKind::Zeros && place < self.series.len() => {
-                findings::zeros(place, &self.series, registered, &self.clock)
-            }
-            _ => Some(flag),
-        };
-        let flags = std::mem::take(&mut self.flags).into_iter();
-        self.flags = flags.filter_map(judged).collect();
+    /// Takes the flags about zeros, which are judged again once the meters are known.
+    pub fn take_zeros(&mut self) -> Zeros {
+        let is_zeros = |flag: &mut Flag| flag.kind == FlagKind::Zeros && flag.series.is_some();
+        let flags = self.flags.extract_if(.., is_zeros);
+        Zeros {
+            places: flags.filter_map(|flag| flag.series).collect(),
+            clock: self.clock.clone(),
+        }
     }
 
     /// The gaps and flags, as sentences.

@@ -218,7 +218,9 @@ fn zeros_that_a_registered_meter_explains_raise_no_warning() {
     let text = two_days(&[("a (Wh)", &bought), ("b (Wh)", &sold), ("c (Wh)", &bought)]);
     let flagged = |kinds: [MeterKind; 3]| {
         let mut file = read_as(&text, &[]).unwrap();
-        file.excuse_zeros(&kinds.map(Some));
+        let zeros = file.take_zeros();
+        file.flags
+            .extend(zeros.flags(&file.series, &kinds.map(Some)));
         let zeros = file
             .flags
             .iter()
@@ -235,7 +237,9 @@ fn zeros_that_a_registered_meter_explains_raise_no_warning() {
 fn a_registered_plant_is_flagged_for_zeros_at_noon_but_not_at_night() {
     let warnings = |output: &dyn Fn(u32) -> i64| {
         let mut file = read_as(&two_days(&[("a (Wh)", output)]), &[]).unwrap();
-        file.excuse_zeros(&[Some(MeterKind::Generation)]);
+        let zeros = file.take_zeros();
+        file.flags
+            .extend(zeros.flags(&file.series, &[Some(MeterKind::Generation)]));
         file.warnings()
     };
     let interrupted = |quarter: u32| match quarter % 96 {

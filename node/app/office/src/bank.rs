@@ -70,6 +70,9 @@ pub struct Row {
     pub remark: Option<String>,
     /// Whether the tenant is known, but something speaks against crediting the receipt.
     pub held: bool,
+    /// What the tenant owes, if the receipt is held because it is well above that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub due: Option<Money>,
 }
 
 /// The user's decisions by line; `None` ignores the line.
@@ -120,6 +123,7 @@ pub fn rows(
             entry: None,
             remark: None,
             held: false,
+            due: None,
         };
         match assigned.get(&one.line) {
             Some(None) => row.status = Status::Ignored,
@@ -150,6 +154,7 @@ pub fn rows(
     match_similar_payments(&mut rows, all, &payments, assigned);
     refunds::relate(&mut rows, all, &payments, assigned);
     hold_after_payment(&mut rows, all, customers, assigned, today);
+    hold_above_debt(&mut rows, all, customers, today);
     rows
 }
 
@@ -241,9 +246,11 @@ pub fn split(row: &mut Row, electricity: Money) -> Result<(), String> {
         ));
     }
     let rest = Money(row.amount.0 - electricity.0);
-    row.remark = Some(tr!("the other {} is not recorded", shown::amount(rest)));
-    (row.status, row.held, row.amount) = (Status::New, false, electricity);
-    row.reference += PART_MARK;
+    (row.status, row.held, row.amount, row.remark) = (Status::New, false, electricity, None);
+    if rest > Money::ZERO {
+        row.remark = Some(tr!("the other {} is not recorded", shown::amount(rest)));
+        row.reference += PART_MARK;
+    }
     Ok(())
 }
 
@@ -313,37 +320,30 @@ pub fn plan(rows: &[Row]) -> Plan {
     plan
 }
 
-/// What a new row's tenant owes, including drafts, if the row pays well above that. The rest may
-/// be rent or water, which [`split`] leaves out.
-pub fn lower_amount_due(row: &Row, customers: &[Customer], today: Date) -> Option<Money> {
-    let payer = customers
-        .iter()
-        .find(|payer| Some(payer.id) == row.participant)?;
-    let due = purpose::debt_and_drafts(payer, today);
-    let is_whole = row.status == Status::New && !row.reference.ends_with(PART_MARK);
-    let is_above = is_whole && due > 0 && is_well_above(row.amount.0.into(), due, payer);
+/// Holds the receipts that are well above what their tenants owe, including drafts. The rest may be
+/// rent or water, so the user states the part for electricity. Naming the payer does not.
+fn hold_above_debt(rows: &mut [Row], all: &[Transaction], customers: &[Customer], today: Date) {
+    for (row, one) in rows.iter_mut().zip(all) {
+        if row.status != Status::New {
+            continue;
+        }
+        let mut payers = customers.iter();
+        let Some(payer) = payers.find(|payer| Some(payer.id) == row.participant) else {
+            continue;
+        };
+        let amount = i128::from(row.amount.0);
+        let owed = purpose::debt_and_drafts(payer, today);
+        if owed <= 0 || !is_well_above(amount, owed, payer) || purpose::is_prepayment(one, payer) {
+            continue;
+        }
 
-    // Nobody pays for the running month together with an earlier one.
-    let ended = due - purpose::running_draft(payer, today);
-    let due = if ended > 0 { ended } else { due };
-    is_above.then_some(Money(fen(due).try_into().ok()?))
-}
-
-/// The same as [`plan`], with a doubt for each row that has a [`lower_amount_due`].
-pub fn plan_against_debts(rows: &[Row], customers: &[Customer], today: Date) -> Plan {
-    let mut plan = plan(rows);
-    plan.doubts.extend(rows.iter().filter_map(|row| {
-        let due = lower_amount_due(row, customers, today)?;
-        let text = above_due_text(row.amount.0.into(), due.0.into());
-        let part = format!(
-            "--part {}={}",
-            row.line,
-            shown::fixed(due.0 / 10_000_000, 2)
-        );
-        let text = tr!("line {0}: {1}, with {2}", row.line, text, part);
-        Some(Doubt::question(DoubtCode::PaymentAboveDebt, text))
-    }));
-    plan
+        // Nobody pays for the running month together with an earlier one.
+        let ended = owed - purpose::running_draft(payer, today);
+        let due = fen(if ended > 0 { ended } else { owed });
+        row.stop(above_due_text(amount, due));
+        row.held = true;
+        row.due = due.try_into().ok().map(Money);
+    }
 }
 
 /// Whether a payment exceeds an amount by more than a rounding. A prepaid account owes nothing.
@@ -352,7 +352,7 @@ pub(crate) fn is_well_above(amount: i128, due: i128, payer: &Customer) -> bool {
 }
 
 /// The doubt about a payment that is well above what is due.
-pub fn above_due_text(amount: i128, due: i128) -> String {
+pub(crate) fn above_due_text(amount: i128, due: i128) -> String {
     tr!(
         "{0} is well above the {1} that the tenant owes with its next bill. If it includes rent or \
          water, record only the part for electricity",
@@ -408,6 +408,19 @@ impl Row {
         let mut request = PaymentRequest::new(participant, self.amount, &self.reference);
         request.date = Some(self.date);
         Some(request.deposit())
+    }
+
+    /// The part for electricity, if the row waits for it.
+    pub fn missing_fact(&self) -> Option<Doubt> {
+        let due = self.due.filter(|_| self.held)?;
+        let text = tr!(
+            "line {0}: {1}, with --part {0}={2}, or all of it with --part {0}={3}",
+            self.line,
+            self.remark.as_ref()?,
+            shown::fixed(due.0 / Money::FEN.0, 2),
+            shown::fixed(self.amount.0 / Money::FEN.0, 2)
+        );
+        Some(Doubt::missing(DoubtCode::PaymentAboveDebt, text))
     }
 
     /// Whether the user must assign or ignore the row.

@@ -162,7 +162,7 @@ impl ConvertedRow<'_> {
 
 impl<'a> Conversion<'a> {
     /// Converts a sheet whose questions about columns are answered. A row whose payer is unclear
-    /// gets the likeliest one, and [`Conversion::guesses`] warns of that.
+    /// is left out, and is among the [`Conversion::missing_facts`].
     ///
     /// # Errors
     /// If the park has no monthly bills, or none for the time of the readings.
@@ -192,19 +192,14 @@ impl<'a> Conversion<'a> {
         };
         registers::complete(&mut conversion, records);
         checks::add(&mut conversion, records);
+        conversion.rows.iter_mut().for_each(payers::await_answer);
         Ok(conversion)
     }
 
-    /// Leaves out the rows whose payers are unclear, until somebody answers their questions.
-    pub fn awaiting_answers(mut self) -> Conversion<'a> {
-        self.rows.iter_mut().for_each(payers::await_answer);
-        self
-    }
-
-    /// A warning for each payer and each column that was guessed, with the options that decide it.
-    pub fn guesses(&self) -> Vec<Doubt> {
-        let rows = self.rows.iter().filter_map(payers::warning);
-        checks::guessed_columns(self.sheet).chain(rows).collect()
+    /// The columns and the payers that are unclear, with the options that state them.
+    pub fn missing_facts(&self) -> Vec<Doubt> {
+        let rows = self.rows.iter().filter_map(payers::missing_payer);
+        checks::unclear_columns(self.sheet).chain(rows).collect()
     }
 
     /// The prices of the rows that have one for each band, as the option `--price` takes them.

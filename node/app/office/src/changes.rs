@@ -98,7 +98,7 @@ fn doubt(month: &ComparedMonth, bill: &ComparedBill) -> Option<Doubt> {
 
     (is_doubtful && !bill.is_dismissed && !bill.changes.is_empty()).then(|| {
         let text = tr!("After changes in a browser, the bill for {0} is {1}. Compare them with the paper records.", month.month, amounts(bill));
-        Doubt::blocking_doubt(DoubtCode::PayoutAfterChange, text)
+        Doubt::mistake(DoubtCode::PayoutAfterChange, text)
     })
 }
 

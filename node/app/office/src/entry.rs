@@ -11,7 +11,7 @@ pub mod utility_bill;
 
 pub use checked::CheckedForm;
 
-use crate::plan::DoubtCode;
+use crate::plan::Doubt;
 use tr::tr;
 use wattle_formats::event::Action;
 use wattle_formats::rejection::Rejection;
@@ -35,6 +35,8 @@ pub struct Form {
     pub note: Option<String>,
     /// The result of the checks, once it is submitted.
     pub review: Option<Result<Review, String>>,
+    /// The missing facts, if they are why the checks failed.
+    pub missing: Vec<Doubt>,
 }
 
 /// One input.
@@ -80,10 +82,8 @@ pub enum InputKind {
 pub struct Review {
     /// The values as they were understood, with labels.
     pub facts: Vec<(String, String)>,
-    /// Probable mistakes, which the user can override.
-    pub doubts: Vec<String>,
-    /// The stable names of the doubts, in the same order.
-    pub codes: Vec<DoubtCode>,
+    /// The probable mistakes and the notes.
+    pub doubts: Vec<Doubt>,
     /// Remarks.
     pub notes: Vec<String>,
     /// The actions, in order.

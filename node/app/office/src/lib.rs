@@ -47,7 +47,7 @@ pub mod values;
 pub mod xlsx;
 
 pub use fields::Fields;
-pub use park::{FetchedRecords, MeterKey, Park, Period, Records};
+pub use park::{MeterKey, Park, Period, Records};
 
 /// Enables translation of the messages of this package and of `wattle-files`.
 pub fn enable_translation() {

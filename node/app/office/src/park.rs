@@ -2,7 +2,7 @@
 
 use wattle_client::api::ChangeReport;
 use wattle_client::api::{
-    BillingStatus, ClosedMonth, DraftMonth, InstalledMeter, MeterRegisters, OpenOrder, Registry,
+    BillingStatus, ClosedMonth, DraftMonth, InstalledMeter, MeterRegisters, Registry,
 };
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::{Action, Reading};
@@ -14,7 +14,6 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::units::Money;
 use wattle_reports::account::Customer;
-use wattle_reports::balance::AccountSummary;
 use wattle_reports::payment::Date;
 use wattle_words::moment;
 
@@ -141,6 +140,7 @@ impl MeterKey {
 }
 
 /// What planners look up. A node answers from a copy of its ledger, and the CLI asks a node.
+/// No method has a default, because an empty answer silently disables a guard.
 pub trait Records {
     /// A meter's values in a period.
     fn registers(&self, meter: MeterId, period: Period) -> Option<MeterRegisters>;
@@ -149,143 +149,35 @@ pub trait Records {
     /// The entered maximum demand, in watts.
     fn demand(&self, month: LocalMonth, point: PointId) -> Option<u32>;
     /// The closed months.
-    fn closed_months(&self) -> Vec<ClosedMonth> {
-        Vec::new()
-    }
+    fn closed_months(&self) -> Vec<ClosedMonth>;
     /// An open month's draft, if it is available.
-    fn draft(&self, _month: LocalMonth) -> Option<DraftMonth> {
-        None
-    }
+    fn draft(&self, month: LocalMonth) -> Option<DraftMonth>;
     /// A participant's account, if it is available.
-    fn customer(&self, _id: ParticipantId) -> Option<Customer> {
-        None
-    }
+    fn customer(&self, id: ParticipantId) -> Option<Customer>;
     /// All registered keys.
-    fn keys(&self) -> Vec<(PublicKey, Role)> {
-        Vec::new()
-    }
+    fn keys(&self) -> Vec<(PublicKey, Role)>;
     /// Every key that a meter has had, in the order of their registration.
-    fn meter_keys(&self) -> Vec<MeterKey> {
-        let keys = self.keys().into_iter();
-        MeterKey::among(keys.map(|(key, role)| (0, key, role, false)))
-    }
+    fn meter_keys(&self) -> Vec<MeterKey>;
     /// The unclosed months and pending notes, if they are available.
-    fn billing(&self) -> Option<BillingStatus> {
-        None
-    }
+    fn billing(&self) -> Option<BillingStatus>;
     /// A participant's credit limit, if it is available.
-    fn credit_limit(&self, _id: ParticipantId) -> Option<Money> {
-        None
-    }
+    fn credit_limit(&self, id: ParticipantId) -> Option<Money>;
     /// The deposits that a browser entered and the treasurer has not confirmed.
-    fn unconfirmed_deposits(&self) -> Vec<UnconfirmedDeposit> {
-        Vec::new()
-    }
+    fn unconfirmed_deposits(&self) -> Vec<UnconfirmedDeposit>;
     /// The credit notes that a browser signed and the treasurer has not confirmed.
-    fn unconfirmed_notes(&self) -> Vec<UnconfirmedDeposit> {
-        Vec::new()
-    }
+    fn unconfirmed_notes(&self) -> Vec<UnconfirmedDeposit>;
     /// A payee's bills since its last payout, and what browsers changed, if that is available.
-    fn payee_statement(&self, _payee: ParticipantId) -> Option<ChangeReport> {
-        None
-    }
-
+    fn payee_statement(&self, payee: ParticipantId) -> Option<ChangeReport>;
     /// The registrar's declarations for a year, if they are available.
-    fn declarations(&self, _year: u16) -> Option<wattle_client::api::Declarations> {
-        None
-    }
-
+    fn declarations(&self, year: u16) -> Option<wattle_client::api::Declarations>;
     /// The versions of the park's tariff that no utility bill has set, including replaced ones.
     /// `None` if they are not available.
-    fn own_tariffs(&self) -> Option<Vec<wattle_client::api::RegisteredTariff>> {
-        None
-    }
-
-    /// The open orders of the tenant who signs.
-    fn open_orders(&self) -> Vec<OpenOrder> {
-        Vec::new()
-    }
-
-    /// The account of the tenant who signs.
-    fn own_account(&self) -> Option<AccountSummary> {
-        None
-    }
+    fn own_tariffs(&self) -> Option<Vec<wattle_client::api::RegisteredTariff>>;
     /// Calculates a correction, if the states of its closed months are available.
-    fn correction(
-        &self,
-        _new: &Correction,
-        _reason: &str,
-    ) -> Option<Result<CorrectionPlan, Refusal>> {
-        None
-    }
+    fn correction(&self, new: &Correction, reason: &str)
+    -> Option<Result<CorrectionPlan, Refusal>>;
     /// Tries a whole plan on a copy of the ledger, if there is one and the plan is worth it.
-    fn trial(&self, _steps: &[(Role, &Action)], _impact: Impact) -> Option<Trial> {
-        None
-    }
+    fn trial(&self, steps: &[(Role, &Action)], impact: Impact) -> Option<Trial>;
     /// Tries an action before anyone signs it, if there is a copy of the ledger to try it on.
     fn rehearse(&mut self, role: Role, action: &Action) -> Result<(), Rejection>;
-}
-
-/// Records that a page has already fetched. It has no meters' values and no copy of the ledger.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct FetchedRecords<'a> {
-    customers: &'a [Customer],
-    orders: &'a [OpenOrder],
-    account: Option<&'a AccountSummary>,
-}
-
-impl<'a> FetchedRecords<'a> {
-    /// Some participants' accounts.
-    pub fn of_customers(customers: &'a [Customer]) -> Self {
-        FetchedRecords {
-            customers,
-            orders: &[],
-            account: None,
-        }
-    }
-
-    /// A tenant's open orders.
-    pub fn of_orders(orders: &'a [OpenOrder]) -> Self {
-        FetchedRecords {
-            customers: &[],
-            orders,
-            account: None,
-        }
-    }
-
-    /// Adds the account of the tenant who signs.
-    #[must_use]
-    pub fn with_account(self, account: Option<&'a AccountSummary>) -> Self {
-        FetchedRecords { account, ..self }
-    }
-}
-
-impl Records for FetchedRecords<'_> {
-    fn registers(&self, _: MeterId, _: Period) -> Option<MeterRegisters> {
-        None
-    }
-
-    fn latest(&self, _: MeterId) -> Option<Reading> {
-        None
-    }
-
-    fn demand(&self, _: LocalMonth, _: PointId) -> Option<u32> {
-        None
-    }
-
-    fn customer(&self, id: ParticipantId) -> Option<Customer> {
-        self.customers.iter().find(|it| it.id == id).cloned()
-    }
-
-    fn open_orders(&self) -> Vec<OpenOrder> {
-        self.orders.to_vec()
-    }
-
-    fn own_account(&self) -> Option<AccountSummary> {
-        self.account.cloned()
-    }
-
-    fn rehearse(&mut self, _: Role, _: &Action) -> Result<(), Rejection> {
-        Ok(())
-    }
 }

@@ -48,7 +48,6 @@ use serde::Serialize;
 use wattle_formats::event::Action;
 use wattle_formats::registration::MeterId;
 use wattle_formats::rejection::Rejection;
-use wattle_market::units::Money;
 use wattle_words::language::translated;
 
 /// What a request would do.
@@ -56,12 +55,11 @@ use wattle_words::language::translated;
 pub struct Plan {
     /// The request as it was understood and its consequence, as labeled values.
     pub preview: Vec<(String, String)>,
-    /// Possible mistakes, which the user can override.
+    /// Missing facts, probable mistakes and notes.
     pub doubts: Vec<Doubt>,
     /// Remarks that need no answer.
     pub notes: Vec<String>,
-    /// Why the ledger is expected to reject the actions. A script may still submit them, in order
-    /// to get the ledger's own outcome.
+    /// Why the ledger is expected to reject the actions.
     pub obstacle: Option<Refusal>,
     /// The actions to sign, in order.
     pub actions: Vec<Action>,
@@ -73,27 +71,55 @@ pub struct Plan {
     pub(crate) corrected_inputs: Vec<Action>,
     /// The actions that were added because they follow from the others.
     pub(crate) derived: Vec<derive::Derived>,
-    /// The collateral that orders would add.
-    pub(crate) collateral: Option<Money>,
     /// The note that a trade is compared with another month's prices.
     pub(crate) price_note: Option<String>,
 }
 
-/// A possible mistake. It is a question on a terminal or a page.
+/// Something about a request that its signer must state, confirm or know.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Doubt {
     /// Its stable name.
     pub code: DoubtCode,
     /// What looks wrong, in the user's language.
     pub text: String,
-    /// Whether the input is probably wrong, so that a script stops too.
-    pub is_probably_wrong: bool,
+    /// What it demands of the signer.
+    pub kind: DoubtKind,
     /// The meter whose values it concerns, if any.
     #[serde(skip)]
     pub meter: Option<MeterId>,
 }
 
-/// The kinds of doubts. Their names never change (docs/reference/doubts.md).
+/// What a doubt demands, from the least to the most. It is the same in a terminal, a script and a
+/// page.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::IntoStaticStr)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub enum DoubtKind {
+    /// It is shown, and never asked about.
+    Note,
+    /// A probable mistake, which stops the request until it is confirmed.
+    Mistake,
+    /// A fact is missing. The request is refused until that is stated.
+    Missing,
+}
+
+impl DoubtKind {
+    /// The name in snake case.
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+
+    /// A probable mistake under some condition, and otherwise a note.
+    pub(crate) fn mistake_if(is_probable: bool) -> DoubtKind {
+        if is_probable {
+            DoubtKind::Mistake
+        } else {
+            DoubtKind::Note
+        }
+    }
+}
+
+/// What doubts are about. Their names never change (docs/reference/doubts.md).
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, Serialize, strum::IntoStaticStr, strum::VariantArray,
 )]
@@ -226,24 +252,22 @@ impl DoubtCode {
 }
 
 impl Doubt {
-    /// A doubt that only a person is asked about.
-    pub(crate) fn question(code: DoubtCode, text: String) -> Doubt {
+    pub(crate) fn new(kind: DoubtKind, code: DoubtCode, text: String) -> Doubt {
         Doubt {
             code,
             text,
-            is_probably_wrong: false,
+            kind,
             meter: None,
         }
     }
 
-    /// A doubt that also stops a script.
-    pub(crate) fn blocking_doubt(code: DoubtCode, text: String) -> Doubt {
-        Doubt {
-            code,
-            text,
-            is_probably_wrong: true,
-            meter: None,
-        }
+    /// A missing fact. The text names the flag or the field that states it.
+    pub(crate) fn missing(code: DoubtCode, text: String) -> Doubt {
+        Doubt::new(DoubtKind::Missing, code, text)
+    }
+
+    pub(crate) fn mistake(code: DoubtCode, text: String) -> Doubt {
+        Doubt::new(DoubtKind::Mistake, code, text)
     }
 
     pub(crate) fn of_meter(self, meter: MeterId) -> Doubt {
@@ -261,6 +285,8 @@ pub struct Refusal {
     pub remedy: Option<String>,
     /// The ledger rule that it breaks, if any.
     pub rule: Option<Rejection>,
+    /// The missing facts that `what` lists, if that is why it is refused.
+    pub missing: Vec<Doubt>,
 }
 
 impl Refusal {
@@ -269,6 +295,7 @@ impl Refusal {
             what,
             remedy: Some(remedy),
             rule: None,
+            missing: Vec::new(),
         }
     }
 
@@ -305,6 +332,7 @@ impl From<String> for Refusal {
             what,
             remedy: None,
             rule: None,
+            missing: Vec::new(),
         }
     }
 }
@@ -315,6 +343,7 @@ impl From<Rejection> for Refusal {
             what: translated(rule.sentence()),
             remedy: None,
             rule: Some(rule),
+            missing: Vec::new(),
         }
     }
 }
@@ -338,6 +367,24 @@ impl Plan {
         self.answered.extend(other.answered);
         self.derived.extend(other.derived);
         self.corrected_inputs.extend(other.corrected_inputs);
+    }
+
+    /// Adds the doubts that are neither answered nor known. A tenant list raises its leases' doubts
+    /// itself, in order to prefix them with their lines.
+    pub(crate) fn raise(&mut self, doubts: impl IntoIterator<Item = Doubt>) {
+        for doubt in doubts {
+            let is_same =
+                |known: &Doubt| known.code == doubt.code && known.text.ends_with(&doubt.text);
+            if !self.answered.contains(&doubt.code) && !self.doubts.iter().any(is_same) {
+                self.doubts.push(doubt);
+            }
+        }
+    }
+
+    pub(crate) fn note(&mut self, text: String) {
+        if !self.notes.contains(&text) {
+            self.notes.push(text);
+        }
     }
 
     pub(crate) fn show(&mut self, label: String, value: impl ToString) {

@@ -52,6 +52,12 @@ pub struct LedgerRecords<'a> {
     ledger: &'a Ledger,
     park: Park<'a>,
     rehearsal: Rehearsal,
+    /// What the ledger's state does not have.
+    pub log: LogInputs<'a>,
+}
+
+/// What a node knows beyond its ledger's state.
+pub struct LogInputs<'a> {
     /// The closed months.
     pub closed: &'a [ClosedMonth],
     /// The accounts that were loaded.
@@ -71,12 +77,22 @@ pub struct LedgerRecords<'a> {
 }
 
 impl<'a> LedgerRecords<'a> {
-    /// The records of a ledger's state alone.
-    pub fn new(ledger: &'a Ledger, park: Park<'a>) -> Self {
+    /// The records of a ledger.
+    pub fn new(ledger: &'a Ledger, park: Park<'a>, log: LogInputs<'a>) -> Self {
         LedgerRecords {
             ledger,
             park,
             rehearsal: Rehearsal::new(ledger.clone()),
+            log,
+        }
+    }
+}
+
+impl LogInputs<'_> {
+    /// For work that reads only the state, such as finding derived actions. No review that a person
+    /// sees may do without the log.
+    pub fn none() -> Self {
+        LogInputs {
             closed: &[],
             customers: &[],
             drafts: &[],
@@ -104,18 +120,19 @@ impl Records for LedgerRecords<'_> {
     }
 
     fn closed_months(&self) -> Vec<ClosedMonth> {
-        self.closed.to_vec()
+        self.log.closed.to_vec()
     }
 
     fn draft(&self, month: LocalMonth) -> Option<DraftMonth> {
-        self.drafts
+        self.log
+            .drafts
             .iter()
             .find(|it| it.status.month == month)
             .cloned()
     }
 
     fn customer(&self, id: ParticipantId) -> Option<Customer> {
-        self.customers.iter().find(|it| it.id == id).cloned()
+        self.log.customers.iter().find(|it| it.id == id).cloned()
     }
 
     fn keys(&self) -> Vec<(PublicKey, Role)> {
@@ -144,15 +161,15 @@ impl Records for LedgerRecords<'_> {
     }
 
     fn payee_statement(&self, _: ParticipantId) -> Option<ChangeReport> {
-        self.statement.cloned()
+        self.log.statement.cloned()
     }
 
     fn declarations(&self, year: u16) -> Option<Declarations> {
-        self.declarations?(year)
+        self.log.declarations?(year)
     }
 
     fn own_tariffs(&self) -> Option<Vec<RegisteredTariff>> {
-        self.archive?.own_tariffs()
+        self.log.archive?.own_tariffs()
     }
 
     fn unconfirmed_notes(&self) -> Vec<UnconfirmedDeposit> {
@@ -164,7 +181,7 @@ impl Records for LedgerRecords<'_> {
         new: &Correction,
         reason: &str,
     ) -> Option<Result<CorrectionPlan, Refusal>> {
-        let Some(archive) = self.archive else {
+        let Some(archive) = self.log.archive else {
             return correction::calculate_open(new, reason, self.park, self.ledger);
         };
         let _turn = CALCULATION_LOCK.lock();
@@ -172,7 +189,7 @@ impl Records for LedgerRecords<'_> {
     }
 
     fn trial(&self, steps: &[(Role, &Action)], impact: Impact) -> Option<Trial> {
-        let archive = self.archive.filter(|_| !self.omits_effect);
+        let archive = self.log.archive.filter(|_| !self.log.omits_effect);
         let impact = archive.map_or(Impact::Routine, |_| impact);
         let _turn = (impact > Impact::Routine).then(|| CALCULATION_LOCK.lock());
         Some(trial(
@@ -181,7 +198,7 @@ impl Records for LedgerRecords<'_> {
             self.ledger.state().clock().time,
             steps,
             impact,
-            self.drafting,
+            self.log.drafting,
         ))
     }
 

@@ -3,6 +3,7 @@
 //! Doubts come from the values in the actions, and not from the command or form that built them.
 //! Commands and pages can sign only a [`Reviewed`] plan, which only this module constructs.
 
+mod confirmation;
 mod demand;
 mod effect;
 mod feed_in;
@@ -13,6 +14,7 @@ mod statement;
 mod tenancy;
 pub(crate) mod trading;
 
+pub use confirmation::{Confirmed, unconfirmed};
 pub use effect::{BillChange, Effect, Impact, ResultChange, Trial};
 pub(crate) use statement::office;
 
@@ -39,7 +41,7 @@ pub struct Reviewed {
 /// ledger if `records` has one. The result has all the actions that its preview shows.
 ///
 /// # Errors
-/// If the plan would record a payment twice.
+/// If a fact is missing, or the plan would record a payment twice.
 ///
 /// # Panics
 /// If readings do not name their meter, as [`Action::entered_for`] does.
@@ -47,6 +49,7 @@ pub fn review(mut plan: Plan, park: Park<'_>, records: &dyn Records) -> Result<R
     let Examination {
         impact, mut effect, ..
     } = examine(&mut plan, park, records)?;
+    confirmation::check_facts(&plan.doubts)?;
 
     plan.notes.extend(changes_for_sellers(&plan, park));
 
@@ -97,6 +100,27 @@ pub fn review(mut plan: Plan, park: Park<'_>, records: &dyn Records) -> Result<R
     })
 }
 
+/// The review of a tenant's orders, pool limits and contracts, which need none of the office's
+/// records.
+///
+/// # Errors
+/// If a fact is missing.
+///
+/// # Panics
+/// If an action states any other value.
+pub fn trade(mut plan: Plan, park: Park<'_>) -> Result<Reviewed, Refusal> {
+    let statements = Vec::from_iter(plan.actions.iter().flat_map(statement::statements));
+    for statement in &statements {
+        let Statement::Trade(terms) = statement else {
+            panic!("only a trade can be reviewed without the office's records");
+        };
+        plan.examine_trade(terms, park);
+    }
+
+    confirmation::check_facts(&plan.doubts)?;
+    Ok(Reviewed::untried(plan))
+}
+
 /// What edition 10 changes in a park that has plants.
 fn changes_for_sellers(plan: &Plan, park: Park<'_>) -> Option<String> {
     let registry = park.registry;
@@ -119,7 +143,7 @@ fn changes_for_sellers(plan: &Plan, park: Park<'_>) -> Option<String> {
     })
 }
 
-/// An upgrade is not expected to move money, so a script stops at one that does.
+/// An upgrade is not expected to move money, so one that does is probably a mistake.
 fn upgrade_doubt(plan: &Plan, effect: &Effect) -> Option<Doubt> {
     let is_upgrade = plan
         .actions
@@ -130,7 +154,7 @@ fn upgrade_doubt(plan: &Plan, effect: &Effect) -> Option<Doubt> {
         effect.bills.len()
     );
     (is_upgrade && !effect.bills.is_empty())
-        .then(|| Doubt::blocking_doubt(DoubtCode::UpgradeChangesBills, text))
+        .then(|| Doubt::mistake(DoubtCode::UpgradeChangesBills, text))
 }
 
 /// The review of actions that state no value, such as a cancellation or a new key. It needs no
@@ -147,12 +171,7 @@ pub fn plain(actions: impl IntoIterator<Item = Action>) -> Reviewed {
             action.name()
         );
     }
-    Reviewed {
-        plan,
-        effect: Effect::default(),
-        rejected: None,
-        is_tried: false,
-    }
+    Reviewed::untried(plan)
 }
 
 /// The doubts about some actions, for a preview that asks about each row of a file.
@@ -162,6 +181,15 @@ pub(crate) fn doubts(actions: &[Action], park: Park<'_>, records: &dyn Records) 
 }
 
 impl Reviewed {
+    fn untried(plan: Plan) -> Reviewed {
+        Reviewed {
+            plan,
+            effect: Effect::default(),
+            rejected: None,
+            is_tried: false,
+        }
+    }
+
     /// The actions to sign, in order.
     pub fn actions(&self) -> &[Action] {
         &self.plan.actions
@@ -172,7 +200,7 @@ impl Reviewed {
         &self.plan.preview
     }
 
-    /// Possible mistakes, which the signer must be asked about.
+    /// The probable mistakes and the notes. No fact is missing.
     pub fn doubts(&self) -> &[Doubt] {
         &self.plan.doubts
     }
@@ -262,7 +290,6 @@ pub(crate) fn examine(
     }
     examiner.feed_in_prices();
     examiner.notes();
-    examiner.collateral();
     for reason in reasons {
         examiner.show(tr!("Reason"), reason);
     }
@@ -325,11 +352,7 @@ impl Examiner<'_> {
             Statement::BillingInput(from) => self.affects(*from, Impact::Addition),
             Statement::ReadingRule(from) => self.reading_rule(*from),
             Statement::Edition(edition) => self.edition(*edition),
-            Statement::Orders(items) => self.orders(items),
-            Statement::OrderChanges(changes) => self.order_changes(changes),
-            Statement::Block(point, legs, limit) => self.block(*point, legs, *limit),
-            Statement::PoolLimits(point, ask, bid) => self.pool_limits(*point, *ask, *bid),
-            Statement::Contract(price) => self.contract(*price),
+            Statement::Trade(terms) => self.plan.examine_trade(terms, self.park),
         }
 
         Ok(())
@@ -361,19 +384,11 @@ impl Examiner<'_> {
     }
 
     fn note(&mut self, text: String) {
-        if !self.plan.notes.contains(&text) {
-            self.plan.notes.push(text);
-        }
+        self.plan.note(text);
     }
 
-    /// A tenant list raises its leases' doubts itself, in order to prefix them with their lines.
     fn raise(&mut self, doubts: impl IntoIterator<Item = Doubt>) {
-        for doubt in doubts {
-            let is_same = |it: &Doubt| it.code == doubt.code && it.text.ends_with(&doubt.text);
-            if !self.is_answered(doubt.code) && !self.plan.doubts.iter().any(is_same) {
-                self.plan.doubts.push(doubt);
-            }
-        }
+        self.plan.raise(doubts);
     }
 
     fn is_answered(&self, code: DoubtCode) -> bool {

@@ -39,6 +39,8 @@ pub enum Kind {
 pub struct Parsed {
     /// Its meters.
     pub series: Vec<Series>,
+    /// The series that have zeros, which only the registry can tell from missing data.
+    pub zeros: wattle_files::Zeros,
     /// Its bank transactions.
     pub transactions: Vec<Transaction>,
     /// The lines and cells of its tenant list.
@@ -246,9 +248,10 @@ impl Parsed {
                 options.default_zone = Some(Zone::fixed(offset));
                 options.accepts_totals = true;
                 options.has_registry = true;
-                let file = self.content(layout::read(bytes.len(), &options, |options| {
+                let mut file = self.content(layout::read(bytes.len(), &options, |options| {
                     wattle_files::read(bytes, options).map(Attempt::from)
                 }))?;
+                self.zeros = file.take_zeros();
                 let gaps = file.gaps(file.period());
                 self.warnings = gaps.iter().chain(&file.flags).map(Question::from).collect();
                 self.series = file.series;

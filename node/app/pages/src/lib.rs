@@ -23,6 +23,7 @@ mod asset;
 pub mod assets;
 pub mod devices;
 pub mod dispute;
+mod doubts;
 pub mod efficiency;
 pub mod explained;
 pub mod flow;

@@ -120,7 +120,7 @@ fn grouped(items: &[Markup]) -> Markup {
 
 /// Adapts a message that the commands share. It gets a capital letter, and loses its hints for the
 /// command line, which are always in parentheses.
-fn sentence(text: &str) -> String {
+pub(crate) fn sentence(text: &str) -> String {
     let mut text = with_landlord(&one_line(text));
     for opening in [" (--", " (wattle ", "（--", "（wattle "] {
         while let Some((before, hint)) = text.split_once(opening)
@@ -135,7 +135,7 @@ fn sentence(text: &str) -> String {
     text
 }
 
-fn message(tone: Tone, text: &str) -> Markup {
+pub(crate) fn message(tone: Tone, text: &str) -> Markup {
     ui::notice(tone, html! { (sentence(text)) })
 }
 

@@ -5,6 +5,7 @@ use tr::tr;
 use wattle_formats::event::Action;
 use wattle_formats::rejection::Rejection;
 use wattle_formats::{codec, hex};
+use wattle_office::review::Confirmed;
 use wattle_office::review::{self, Reviewed};
 use wattle_words::language::translated;
 use wattle_words::text::one_line;
@@ -25,18 +26,21 @@ pub struct Sign {
     names: Option<String>,
     is_on: Option<bool>,
     is_direct: bool,
-    /// The doubts that the page has not asked about.
+    /// The probable mistakes that the page has not asked about.
     doubts: Vec<String>,
     /// Why the ledger would reject the actions.
     obstacle: Option<String>,
 }
 
 impl Sign {
-    /// The browser asks about any doubts, and opens the address `then` once every action is
-    /// accepted.
+    /// The browser asks about any probable mistakes, and opens the address `then` once every
+    /// action is accepted.
     pub fn of(reviewed: &Reviewed, label: String, then: &str) -> Sign {
         Sign {
-            doubts: reviewed.doubts().iter().map(|it| it.text.clone()).collect(),
+            doubts: review::unconfirmed(reviewed.doubts(), Confirmed::default())
+                .into_iter()
+                .map(|it| it.text)
+                .collect(),
             obstacle: reviewed.obstacle().map(|it| it.page_text()),
             ..Sign::encoding(reviewed.actions(), label, then)
         }

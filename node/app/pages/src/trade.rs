@@ -14,18 +14,21 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_client::api::{OpenOrder, PoolSchedule, RegisteredPoint, Registry, Trade};
+use wattle_client::api::{
+    MeasuredInterval, OpenOrder, PoolSchedule, RegisteredPoint, Registry, Trade,
+};
 use wattle_formats::browser::BrowserLimits;
 use wattle_formats::genesis::Genesis;
-use wattle_formats::registration::ParticipantId;
+use wattle_formats::registration::{ParticipantId, Point};
 use wattle_formats::supply::SupplyContract;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price};
+use wattle_office::plan::DoubtCode::{OfferAboveSurplus, UnstatedPrices};
+use wattle_office::plan::Plan;
 use wattle_office::plan::order::Trader;
-use wattle_office::plan::{DoubtCode, Plan};
-use wattle_office::review::Reviewed;
-use wattle_office::{FetchedRecords, Park, directory, price_basis};
+use wattle_office::review::{Confirmed, Reviewed};
+use wattle_office::{Park, directory, price_basis};
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::checks::order::CheckTime;
 use wattle_reports::checks::price::{PoolHistory, grid_price};
@@ -39,7 +42,7 @@ use crate::market::{Auction, NextDayPrices};
 use crate::sign::Sign;
 use crate::tenant::price_remark;
 use crate::ui::{Icon, Tone, empty, heading, notice};
-use crate::{market, sign};
+use crate::{doubts, market, sign};
 
 /// A tenant's trading position.
 #[derive(Debug)]
@@ -54,8 +57,12 @@ pub struct Account {
     pub limits: Option<BrowserLimits>,
     /// The funds available as collateral.
     pub available: Money,
-    /// The account after all usage so far. Only the main page shows it.
-    pub summary: Option<AccountSummary>,
+    /// The account after all usage so far.
+    pub summary: AccountSummary,
+    /// The pool's recent prices.
+    pub pool: PoolHistory,
+    /// The recent output of the point whose offer is reviewed.
+    pub output: Option<Vec<MeasuredInterval>>,
     /// The tenant's current and future points.
     pub points: Vec<RegisteredPoint>,
     /// Their weekly schedules.
@@ -75,7 +82,7 @@ pub struct Account {
 }
 
 /// Turns a form's input into a page that signs it, or says why the input is invalid.
-pub type FormReview = fn(&Account, &Fields, &PoolHistory) -> Result<Content, String>;
+pub type FormReview = fn(&Account, &Fields) -> Result<Content, String>;
 
 /// What the page shows of the park's market.
 #[derive(Debug, Default)]
@@ -92,8 +99,6 @@ pub struct Market {
     pub surplus: wattle_client::api::Surplus,
     /// The neighbors' offer that would save the tenant the most.
     pub offer: Option<wattle_reports::offers::Offer>,
-    /// The pool's recent prices.
-    pub pool: PoolHistory,
 }
 
 /// The page. `fields` select the point and fill in the order form.
@@ -105,8 +110,8 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
         estimates,
         surplus,
         offer,
-        pool,
     } = market;
+    let pool = &account.pool;
     let title = tr!("Trade");
     let Some(point) = account.point(fields).ok().or(account.points.first()) else {
         let text = tr!("You have no metering point yet. Ask the park's registrar to register one.");
@@ -129,14 +134,10 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
         return Content { title, body };
     }
 
-    let funds = account
-        .summary
-        .as_ref()
-        .map(AccountSummary::order_funds)
-        .unwrap_or_default();
+    let funds = account.summary.order_funds();
     let spare = wattle_reports::surplus::spare_hours(
         &surplus,
-        &pool,
+        pool,
         id,
         now,
         &account.registry,
@@ -167,17 +168,17 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
             } }
         }
         fieldset.trade disabled[account.is_office] {
-            (automatic::card(account, point, &pool))
+            (automatic::card(account, point, pool))
             @if let Some(spare) = spare { section #surplus { h2 { (spare.title) } (spare.body()) } }
             div.cards {
-                (order::card(account, point, fields, &pool, basis))
+                (order::card(account, point, fields, pool, basis))
                 div.stack {
                     (open::orders(account, id, fields.text("done")))
                     (open::fills(account, id, &fills))
                 }
             }
             (market::outlook(&ahead, account.offset()))
-            (contracts::card(account, point, &estimates, &pool))
+            (contracts::card(account, point, &estimates, pool))
         }
         @if !auctions.is_empty() { (market::auctions(&auctions, account.offset())) }
     };
@@ -190,7 +191,7 @@ pub fn form_review(form: &str) -> Option<FormReview> {
         "limits" => automatic::review_limits,
         "schedule" => automatic::review_schedule,
         "order" => order::review,
-        "amend" => |account, fields, _| open::review(account, fields),
+        "amend" => open::review,
         "contract" => contracts::review,
         _ => return None,
     })
@@ -211,6 +212,12 @@ pub fn invalid(account: &Account, problem: &str) -> Content {
 }
 
 impl Account {
+    /// The point from which a form offers energy.
+    pub fn seller(&self, fields: &Fields) -> Option<&Point> {
+        let known = self.point(fields).ok()?;
+        (fields.text("side") == "sell").then_some(&known.point)
+    }
+
     fn offset(&self) -> i16 {
         self.now.utc_offset_minutes
     }
@@ -239,16 +246,22 @@ impl Account {
         }
     }
 
-    fn trader(&self) -> Trader<'_> {
-        let mut trader = Trader::new(&self.now, Some(self.participant));
-        trader.funds = Some((&self.orders, self.available));
-        trader
+    /// Runs a planner of orders. A browser keeps no failed orders: it sends the same event again.
+    fn with_trader<T>(&self, plan: impl FnOnce(Trader<'_>) -> T) -> T {
+        plan(Trader {
+            now: &self.now,
+            participant: Some(self.participant),
+            funds: Some((&self.orders, self.available)),
+            account: &|| Some(self.summary.clone()),
+            output: self.output.as_deref().map(|it| (it, &self.contracts[..])),
+            pool: &self.pool,
+            unconfirmed: &[],
+        })
     }
 
     fn review(&self, plan: Plan) -> Reviewed {
-        let records = FetchedRecords::of_orders(&self.orders).with_account(self.summary.as_ref());
-        wattle_office::review::review(plan, self.park(), &records)
-            .expect("tenants sign no payments")
+        wattle_office::review::trade(plan, self.park())
+            .expect("only an order at the pool's price can lack a fact, and no form places one")
     }
 
     fn path(&self, rest: &str) -> String {
@@ -295,39 +308,39 @@ fn review_page(title: String, back: &str, content: Markup) -> Content {
     Content { title, body }
 }
 
-/// The doubts about some prices, or else the first remark.
+/// The doubts about an order or some prices, or else the first remark.
 fn price_warnings(reviewed: &Reviewed) -> Markup {
-    let warning = |text: &str, may_be_typo: bool| {
+    let warning = |tone: Tone, text: &str, may_be_typo: bool| {
         notice(
-            Tone::Warn,
+            tone,
             html! {
                 p data-warning { (text) }
                 @if may_be_typo { p { (tr!("Prices are in CNY/kWh: enter 0.55 for 55 fen.")) } }
             },
         )
     };
-    let remark = reviewed
-        .notes()
-        .first()
-        .filter(|_| reviewed.doubts().is_empty());
+    let remark = reviewed.notes().first().filter(|_| !is_doubtful(reviewed));
+
     html! {
         @for doubt in reviewed.doubts() {
-            div data-doubt=(doubt.code.name()) {
-                (warning(&doubt.text, doubt.code != DoubtCode::UnstatedPrices))
-            }
+            @let is_price = !matches!(doubt.code, UnstatedPrices | OfferAboveSurplus);
+            (doubts::marked(doubt, &warning(doubts::tone(doubt), &doubt.text, is_price)))
         }
-        @if let Some(remark) = remark { div { (warning(remark, true)) } }
+        @if let Some(remark) = remark { div { (warning(Tone::Warn, remark, true)) } }
         @if let Some(note) = reviewed.price_note() { p.soft #price-basis { (note) } }
     }
 }
 
-/// The button of a review page. A doubtful price must be confirmed.
+fn is_doubtful(reviewed: &Reviewed) -> bool {
+    !Confirmed::of(reviewed.doubts()).is_empty()
+}
+
+/// The button of a review page. A probable mistake must be confirmed.
 fn confirmation(reviewed: &Reviewed, label: String, then: &str) -> Sign {
     let sign = Sign::of(reviewed, label, then);
-    if reviewed.doubts().is_empty() {
-        sign.class("block")
+    if is_doubtful(reviewed) {
+        sign.class("block danger").confirm(tr!("Is this correct?"))
     } else {
-        sign.class("block danger")
-            .confirm(tr!("Is this price correct?"))
+        sign.class("block")
     }
 }

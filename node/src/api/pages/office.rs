@@ -167,6 +167,7 @@ async fn review(context: OfficeContext) -> Page {
                 (review, unsigned.signable(is_signable)),
                 &customers,
                 &context.fields,
+                &context.records(),
                 context.park(),
             ))
         })
@@ -197,10 +198,13 @@ async fn deposits(context: OfficeContext) -> Page {
     context
         .page(move |context| {
             let unconfirmed = Vec::from_iter(context.ledger.state().browsers.deposits().cloned());
+            let mut records = context.records();
+            records.log.customers = &customers;
             Some(payments::list(
                 &customers,
                 &unconfirmed,
                 &context.fields,
+                &records,
                 context.park(),
             ))
         })

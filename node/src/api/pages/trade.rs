@@ -12,6 +12,7 @@ use wattle_formats::registration::MarketMode;
 use wattle_formats::supply::SupplyContract;
 use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::point::PointId;
+use wattle_office::plan::order::output_period;
 use wattle_pages::frame::Part;
 use wattle_pages::ticket::{self, Outcome};
 use wattle_pages::trade::Market;
@@ -33,6 +34,7 @@ use crate::api::failure::Failure;
 use crate::api::market::{cleared, order_books_of};
 use crate::api::park::status_of;
 use crate::api::private::{balance_of, lapsed_of, orders_of, trades_of};
+use crate::api::profile::measured;
 use crate::api::registry::registry_of;
 
 type Pairs = Query<Vec<(String, String)>>;
@@ -63,26 +65,14 @@ pub(super) async fn page(
     market.auctions = api.ask(super::live::auctions).await?;
     market.surplus = crate::api::surplus::recent(&api).await?;
     market.estimates = estimates(&api, &account).await?;
-    market.pool = pool_history(&api, &account).await?;
-    market.offer = best_offer(&api, &account, &market.pool).await?;
+    market.offer = best_offer(&api, &account).await?;
     Ok(render_page(&api, &asked, Part::Mine, || {
         trade::render(&account, &Fields(pairs), market)
     }))
 }
 
-async fn pool_history(api: &Api, account: &Account) -> Result<PoolHistory, Failure> {
-    let period = PoolHistory::period(DeliveryInterval::containing(account.now.time));
-    Ok(PoolHistory::new(
-        &cleared(api, period.into(), true).await?.intervals,
-    ))
-}
-
 /// The neighbors' offer that would save one of the tenant's points the most.
-async fn best_offer(
-    api: &Api,
-    account: &Account,
-    pool: &PoolHistory,
-) -> Result<Option<Offer>, Failure> {
+async fn best_offer(api: &Api, account: &Account) -> Result<Option<Offer>, Failure> {
     let next = account.now.next_open;
     let open = IntervalRange::new(next, next.plus(ORDER_HORIZON_INTERVALS));
     let periods = api
@@ -97,7 +87,7 @@ async fn best_offer(
     let tenant = TenantAccount::load(api, account.participant, None).await?;
     let recent = tenant.lines(week).await?;
     let offers = account.points.iter().filter_map(|known| {
-        let buyer = Buyer::new(known, &account.orders, &recent).with_pool(pool);
+        let buyer = Buyer::new(known, &account.orders, &recent).with_pool(&account.pool);
         buyer.best_offer(&periods, (&account.registry, &account.genesis))
     });
     Ok(offers.max_by_key(Offer::saving))
@@ -140,14 +130,18 @@ pub(super) async fn review(
     Path((id, form)): Path<(String, String)>,
     Query(pairs): Pairs,
 ) -> Result<Response, Failure> {
-    let account = account(&api, who, &id).await?;
+    let mut account = account(&api, who, &id).await?;
     let review = trade::form_review(&form)
         .ok_or_else(|| Failure::not_found(format!("{form:?} was not found")))?;
-    let pool = pool_history(&api, &account).await?;
+    let fields = Fields(pairs);
+    if let Some(seller) = account.seller(&fields) {
+        let measured = measured(&api, seller, output_period(&account.now)).await?;
+        account.output = Some(measured.into_iter().map(|(energy, _)| energy).collect());
+    }
 
     let mut status = StatusCode::OK;
     let mut page = render_page(&api, &asked, Part::Mine, || {
-        review(&account, &Fields(pairs), &pool).unwrap_or_else(|problem| {
+        review(&account, &fields).unwrap_or_else(|problem| {
             status = StatusCode::UNPROCESSABLE_ENTITY;
             trade::invalid(&account, &problem)
         })
@@ -203,6 +197,11 @@ async fn account(
         .await?
         .summary()
         .await?;
+    let now = api
+        .ask(|view| DeliveryInterval::containing(view.now))
+        .await?;
+    let cleared = cleared(api, PoolHistory::period(now).into(), true).await?;
+    let pool = PoolHistory::new(&cleared.intervals);
     let shared = api.clone();
     api.ask(move |view| {
         let state = view.ledger().state();
@@ -225,7 +224,9 @@ async fn account(
             is_office: reader == Reader::Office,
             limits: grant.map(|it| it.terms.limits.clone()),
             available,
-            summary: Some(summary),
+            summary,
+            pool,
+            output: None,
             contracts: state
                 .billing
                 .contracts()

@@ -18,6 +18,7 @@ use crate::shared::arguments::participant;
 use crate::shared::changes::review::{ConfirmedAction, Consent, Gate};
 use crate::shared::client::park::{Park, TREASURER_KEY};
 use crate::shared::files::{layout, meter_file};
+use crate::shared::terminal::doubts::Yes;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 
@@ -73,21 +74,23 @@ pub(super) fn run(
     let gate = Gate::with_key(
         park,
         &books.registry,
-        Consent::new(false, args.dry_run),
+        Consent::new(Yes::default(), args.dry_run),
         key.clone(),
     );
-    let confirmed = gate.for_items(labels.collect()).confirm(
-        bank::plan_against_debts(&rows, &books.customers, park.today()),
-        output,
-    )?;
+    let confirmed = gate
+        .for_items(labels.collect())
+        .confirm(bank::plan(&rows), output)?;
     let mut new = rows
         .iter_mut()
         .filter(|it| is_new(it))
         .zip(confirmed.into_iter().flatten());
     let sent =
         new.try_for_each(|step| record(step, &books, &key, &mut known).map(|text| last = text));
+    let missing = Vec::from_iter(rows.iter().filter_map(Row::missing_fact));
+    output.doubts.extend_from_slice(&missing);
     print(&rows, &books, &last, output)?;
     sent?;
+    Yes::default().check(&missing)?;
     let open: Vec<&Row> = rows.iter().filter(|row| row.needs_decision()).collect();
     match open.first() {
         None => Ok(()),

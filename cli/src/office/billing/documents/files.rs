@@ -6,16 +6,17 @@ use std::{fs, io};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_formats::books::{Overcharge, ResaleLimit};
+use wattle_client::api::ClosedMonth;
+use wattle_formats::books::Overcharge;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::LocalMonth;
+use wattle_office::plan::documents::MonthAccounts;
 use wattle_office::records::Notices;
-use wattle_office::{documents, plan, xlsx};
-use wattle_reports::accounting::{self, Journal};
+use wattle_office::{Park, documents, plan, xlsx};
+use wattle_reports::accounting::{self};
 use wattle_reports::invoice::{self, Bill};
 use wattle_reports::labels::extent_text;
-use wattle_reports::markup::Markup;
-use wattle_reports::overcharge::{PeriodExcess, markup_sheet, refund_commands, remedy};
+use wattle_reports::overcharge::{PeriodExcess, refund_commands, remedy};
 use wattle_reports::receivables::Receivables;
 use wattle_reports::sheet::Sheet;
 use wattle_words::document::Report as _;
@@ -23,6 +24,7 @@ use wattle_words::text::printable;
 
 use super::Books;
 use super::args::FilesArgs;
+use crate::shared::client::accounts;
 use crate::shared::client::records::{NodeRecords, if_available};
 use crate::shared::client::restore;
 use crate::shared::files::folder;
@@ -38,10 +40,7 @@ struct WrittenFiles<'a> {
     files: Vec<String>,
     bills: &'a [Bill],
     #[serde(flatten)]
-    journal: Option<Journal>,
-    markup: Option<Markup>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    overcharge: Option<Overcharge>,
+    accounts: Option<MonthAccounts>,
     /// Why these participants get no payment notice.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     withheld: BTreeMap<ParticipantId, String>,
@@ -49,7 +48,7 @@ struct WrittenFiles<'a> {
 
 pub(super) fn notices(
     args: &FilesArgs,
-    mut books: Books<'_>,
+    books: Books<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = books.park;
@@ -79,11 +78,9 @@ pub(super) fn notices(
             );
         }
     }
-    books.customers.retain(|it| notices.includes(it));
-    books.registry = notices.registry.clone();
 
-    let drafts = books.bills(notices.month, Some(&notices.draft))?;
-    let bills = Vec::from_iter(drafts.into_iter().map(|it| notices.notice(it)));
+    let office = park.office(&notices.registry);
+    let bills = accounts::notices(&books.client, &notices, &books.customers, office)?;
     if bills.is_empty() {
         return Err(Failure::new(
             Exit::Failure,
@@ -92,15 +89,14 @@ pub(super) fn notices(
         ));
     }
 
-    let basis =
-        wattle_office::price_basis::of_bills(None, notices.month, park.office(&books.registry));
+    let basis = wattle_office::price_basis::of_bills(None, notices.month, office);
     if let Some(text) = basis.sentence(notices.month) {
         inform!("{}", tr!("warning: {}", text));
     }
 
     let mut written = WrittenFiles::start(args, notices.month)?;
+    written.add_bills("notice-", &bills, office)?;
     written.withheld = notices.withheld;
-    written.add_bills("notice-", &bills)?;
     written.print(&books, output)
 }
 
@@ -109,7 +105,7 @@ pub(super) fn drafts(
     books: &Books<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let draft = crate::shared::client::accounts::draft(&books.client, None)?;
+    let draft = accounts::draft(&books.client, None)?;
     let mut open = draft.months.iter().map(|month| month.status.month);
     let month = open
         .find(|month| args.month.is_none_or(|wanted| wanted == *month))
@@ -122,7 +118,7 @@ pub(super) fn drafts(
         })?;
     let bills = books.bills(month, Some(&draft))?;
     let mut written = WrittenFiles::start(args, month)?;
-    written.add_bills("draft-", &bills)?;
+    written.add_bills("draft-", &bills, books.park.office(&books.registry))?;
     written.print(books, output)
 }
 
@@ -167,56 +163,42 @@ pub(super) fn write(
         ));
     }
     let bills = books.bills(month, None)?;
-    let journal = plan::documents::journal(
-        month,
+    let office = park.office(&books.registry);
+    let closed = closed.filter(|_| with_bills);
+    let reconciled = closed
+        .map(|_| if_available(books.client.reconciliation(month)))
+        .transpose()?;
+    let overcharge = reconciled.flatten().flatten().and_then(|it| it.overcharge);
+    let mut accounts = MonthAccounts::of(
+        (month, &months),
         (customers, &bills),
-        &months,
+        overcharge,
         &settings,
-        park.office(&books.registry),
+        office,
     );
+    accounts.markup.take_if(|_| !with_bills);
+
     let mut written = WrittenFiles::start(args, month)?;
-    written.sheet("vouchers", &journal.voucher_sheet())?;
-    written.sheet("vat-invoices", &journal.vat_sheet())?;
-    for (number, note) in &journal.notes {
+    for (name, sheet) in accounts.sheets() {
+        written.sheet(name, &sheet)?;
+    }
+    for (number, note) in &accounts.journal.notes {
         written.file(format!("note-N{number}.html"), |bytes| {
             note.write_html(bytes)
         })?;
     }
-    written.journal = Some(journal);
-    if let Some(closed) = closed.filter(|_| with_bills) {
-        let has_exports = closed.bill.as_ref().is_some_and(|bill| bill.exported.0 > 0);
-        if has_exports && closed.exports.unwrap_or_default().0 == 0 {
-            inform!(
-                "{}",
-                tr!(
-                    "warning: no payment for exports is known. If the utility bill is net of \
-                     one, the markup is overstated"
-                )
-            );
-        }
-        let markup = plan::documents::markup(closed, (customers, &bills), &settings);
-        written.add_bills("", &bills)?;
-        let mut overcharge = if_available(books.client.reconciliation(month))?
-            .flatten()
-            .and_then(|it| it.overcharge);
-        overcharge
-            .iter_mut()
-            .for_each(|it| it.apply(ResaleLimit::new(settings.markup_limit_bp, true)));
-        written.sheet("markup", &markup_sheet(&markup, overcharge.as_ref()))?;
+    if let Some(closed) = closed {
+        written.add_bills("", &bills, office)?;
         written.sheet(
             "receivables",
             &Receivables::of(customers, park.today()).sheet(),
         )?;
-        warn(books, &markup);
-        if let Some(own) = &overcharge {
-            warn_of_excess(month, own);
-        }
-        written.overcharge = overcharge;
-        written.markup = Some(markup);
-        written.print(books, output)?;
-        return restore::bills::keep_issued(month, &bills, park);
+        warn(books, closed, &accounts);
     }
-    written.print(books, output)
+
+    written.accounts = Some(accounts);
+    written.print(books, output)?;
+    closed.map_or(Ok(()), |_| restore::bills::keep_issued(month, &bills, park))
 }
 
 /// The defaults, overridden by the user's file.
@@ -244,7 +226,18 @@ pub(in super::super) fn settings_file(
     Ok(named.or(usual.exists().then_some(usual)))
 }
 
-fn warn(books: &Books<'_>, markup: &Markup) {
+fn warn(books: &Books<'_>, closed: &ClosedMonth, accounts: &MonthAccounts) {
+    let has_exports = closed.bill.as_ref().is_some_and(|bill| bill.exported.0 > 0);
+    if has_exports && closed.exports.unwrap_or_default().0 == 0 {
+        inform!(
+            "{}",
+            tr!(
+                "warning: no payment for exports is known. If the utility bill is net of one, the \
+                 markup is overstated"
+            )
+        );
+    }
+
     let incomplete = books.customers.iter().filter(|it| {
         it.party.tax_id.is_empty() || it.is_landlord && it.party.bank_account.is_empty()
     });
@@ -259,11 +252,18 @@ fn warn(books: &Books<'_>, markup: &Markup) {
             )
         );
     }
-    if markup.utility_price.is_none() {
+    if accounts
+        .markup
+        .as_ref()
+        .is_some_and(|it| it.utility_price.is_none())
+    {
         inform!(
             "{}",
             tr!("warning: the markup is unknown until the utility bill is recorded")
         );
+    }
+    if let Some(overcharge) = &accounts.overcharge {
+        warn_of_excess(closed.month, overcharge);
     }
 }
 
@@ -296,9 +296,7 @@ impl<'a> WrittenFiles<'a> {
             directory,
             files: Vec::new(),
             bills: &[],
-            journal: None,
-            markup: None,
-            overcharge: None,
+            accounts: None,
             withheld: BTreeMap::new(),
         })
     }
@@ -323,14 +321,19 @@ impl<'a> WrittenFiles<'a> {
         })
     }
 
-    fn add_bills(&mut self, prefix: &str, bills: &'a [Bill]) -> Result<(), Failure> {
+    fn add_bills(
+        &mut self,
+        prefix: &str,
+        bills: &'a [Bill],
+        park: Park<'_>,
+    ) -> Result<(), Failure> {
         self.bills = bills;
         for bill in bills {
             self.file(format!("{prefix}bill-{}.html", bill.number), |bytes| {
                 bill.document().write_html(bytes)
             })?;
         }
-        if let Some(all) = invoice::bundle(bills) {
+        if let Some(all) = plan::documents::printable(bills, park) {
             self.file(format!("{prefix}bills.html"), |bytes| all.write_html(bytes))?;
         }
         self.sheet(&format!("{prefix}summary"), &invoice::summary(bills))

@@ -6,6 +6,7 @@ use clap::{Args as ClapArgs, Subcommand};
 use tr::tr;
 
 use crate::shared::changes::replacement::ReplaceArgs;
+use crate::shared::terminal::doubts::Yes;
 
 /// `wattle reading …`.
 #[derive(Debug, Subcommand)]
@@ -50,9 +51,8 @@ pub(crate) struct WatchArgs {
     #[arg(long)]
     pub(crate) once: bool,
 
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) yes: Yes,
 }
 
 /// `wattle reading import`.
@@ -95,9 +95,8 @@ pub(crate) struct ImportArgs {
     #[arg(long)]
     pub(crate) dry_run: bool,
 
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) yes: Yes,
 }
 
 /// Parses `NAME=ID`. It splits at the last `=`, because a name may contain one.

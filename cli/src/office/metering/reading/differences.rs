@@ -66,7 +66,11 @@ pub(super) fn settle(
         });
     };
     replacement::show(&calculated);
-    let consent = Consent::new(args.yes, args.dry_run || !is_allowed);
+    let consent = if is_allowed {
+        consent
+    } else {
+        Consent::PREVIEW
+    };
     let mut plan = keys.signable(&calculated.correction, consent)?;
     let gate = Gate::with_key(park, registry, consent, keys.reader().cloned());
     let mut shown = Output::new(false, io::sink());
@@ -79,7 +83,7 @@ pub(super) fn settle(
             .overwritten
             .iter()
             .for_each(|it| review::warn(&kept(it)));
-        let stop = (!args.yes).then(|| replacement::confirmation_error(&calculated));
+        let stop = (!args.yes.is_bare()).then(|| replacement::confirmation_error(&calculated));
         return Ok(Outcome {
             stop,
             effect: shown.effect,

@@ -21,8 +21,8 @@ use wattle_office::plan::replacement::Difference;
 use wattle_office::plan::{DoubtCode, Plan};
 use wattle_office::readings::demand::{Demand, registers};
 use wattle_office::readings::meaning::Meanings;
-use wattle_office::readings::meters::{Mapping, check_identity, drop_idle_exports};
-use wattle_office::readings::meters::{inverter_note, kinds, sum_inverters};
+use wattle_office::readings::meters::{Mapping, Prepared, check_identity};
+use wattle_office::readings::meters::{inverter_note, kinds, prepare};
 use wattle_office::readings::{self, Cause, Counts, Import};
 use wattle_office::review::Effect;
 use wattle_reports::labels::meter_name;
@@ -36,7 +36,7 @@ use super::{differences, meters};
 use crate::office::metering::typed_reading::waiting;
 use crate::shared::changes::review::ConfirmedAction;
 use crate::shared::changes::review::Consent;
-use crate::shared::changes::review::{Gate, confirm_doubts};
+use crate::shared::changes::review::Gate;
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
 use crate::shared::client::records::{self, NodeRecords, with_records};
 use crate::shared::exports::verified::progress;
@@ -191,12 +191,16 @@ fn record(
 ) -> Result<Report, Failure> {
     let mut mapping = mapping(args, profile);
     let registry = park.registry()?;
-    file.excuse_zeros(&meters::registered_kinds(&file, &mapping, &registry));
-    let flags = file.warnings();
+    let zeros = file.take_zeros();
+    let mut flags = file.warnings();
+    let Prepared {
+        zeros,
+        notes,
+        inverters,
+    } = prepare(&mut file.series, &zeros, &mapping, &registry);
+    flags.extend(zeros.iter().map(ToString::to_string));
     meter_file::show(&flags);
-    meter_file::show(&drop_idle_exports(&mut file.series, &mapping));
-    meter_file::show(&meters::keep_generation(&mut file, &mapping, &registry));
-    let inverters = sum_inverters(&mut file.series, &mapping, &registry);
+    meter_file::show(&notes);
     for (series, meter) in &inverters {
         meter_file::show(&[inverter_note(series, *meter)]);
         mapping.map.retain(|(name, _)| {
@@ -231,7 +235,8 @@ fn record(
         .iter()
         .flat_map(|it| it.contradictions.clone());
     let contradictions = Vec::from_iter(contradictions);
-    confirm_doubts(&contradictions, park.settings, args.yes || args.dry_run)?;
+    let consent = Consent::new(args.yes, args.dry_run);
+    consent.confirm(&contradictions, park.settings)?;
 
     let outcome = differences::settle(&comparison.differences, args, park, &registry)?;
     if !outcome.replaced.is_empty() && !args.dry_run {
@@ -275,7 +280,6 @@ fn record(
         .map(|(meter, action)| (tr!("meter {}", meter), action))
         .unzip();
     let keys = all.iter().map(|(import, key)| (import.meter, key.clone()));
-    let consent = Consent::new(args.yes, args.dry_run);
     let gate = Gate::with_key(park, &registry, consent, demands.registrar.clone());
     let gate = gate.with_meter_keys(keys.collect()).for_items(labels);
     // The report has each meter's doubts, and the JSON of several files is a list of reports.

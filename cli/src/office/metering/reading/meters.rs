@@ -3,52 +3,13 @@
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_files::{MeterFile, Series};
-use wattle_formats::registration::{MeterId, MeterKind};
-use wattle_office::readings::meters::{Claims, Mapping, find, kinds};
+use wattle_formats::registration::MeterId;
+use wattle_office::readings::meters::{Claims, Mapping, find};
 
 use crate::shared::terminal::failure::Failure;
 
 /// The most series that a message lists.
 const NAMED_MAX: usize = 8;
-
-/// If the file is a portal's energy balance and `--meter` is a generation meter, keeps only the
-/// generation series. Returns a note on each series that it drops.
-pub(super) fn keep_generation(
-    file: &mut MeterFile,
-    mapping: &Mapping,
-    registry: &Registry,
-) -> Vec<String> {
-    let mut meters = registry.meters.iter();
-    let Some(meter) = meters.find(|it| Some(it.id.0) == mapping.meter) else {
-        return Vec::new();
-    };
-    let is_plant = |it: &Series| it.kind == Some(MeterKind::Generation);
-    let plants = Vec::from_iter(file.series.iter().filter(|it| is_plant(it)));
-    if meter.kind != MeterKind::Generation || plants.len() != 1 {
-        return Vec::new();
-    }
-    let others = file.series.extract_if(.., |it| !is_plant(it));
-    others
-        .map(|other| {
-            tr!(
-                "{0}: ignored (meter {1} measures generation)",
-                other.shown_title(),
-                meter.id
-            )
-        })
-        .collect()
-}
-
-/// What the meter of each series measures, if it has one.
-pub(super) fn registered_kinds(
-    file: &MeterFile,
-    mapping: &Mapping,
-    registry: &Registry,
-) -> Vec<Option<MeterKind>> {
-    let kinds = kinds(registry);
-    let meters = find(&file.series, mapping, registry).into_iter();
-    meters.map(|meter| kinds.get(&meter?).copied()).collect()
-}
 
 /// The meter of each series, in the order of the file.
 pub(super) fn meters(

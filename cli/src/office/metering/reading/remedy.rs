@@ -67,7 +67,7 @@ pub(super) fn remedy(cause: Cause) -> String {
             "add missing hours with wattle metering amend --window, and opening registers with \
              wattle metering read --band. To bill a file by profile, use --as ignore-bands"
         ),
-        Cause::BandSum => tr!("correct them, or use wattle metering read --allow-mismatch"),
+        Cause::BandSum => tr!("correct them, or use wattle metering read --yes=band_mismatch"),
         Cause::Interpolated(start) => tr!("split the file at {}", start),
         Cause::Differing(_) => tr!("if the file is right, add --replace"),
         Cause::DifferingRegister(meter, interval, register) => tr!(
@@ -118,7 +118,7 @@ pub(super) fn rollover(
     let middle = DeliveryInterval(latest.interval.0.midpoint(at.0)).next();
     let digits = (latest.register.0 / 1_000).checked_ilog10()? + 1;
     let command = format!(
-        "wattle registrar meter-reset --meter {} --interval {} --last {}kWh",
+        "wattle registrar meter-reset --meter {} --interval {} --last {}kWh --start 0kWh",
         registers.meter,
         time_argument(middle.max(registers.open_from).min(at), offset),
         10_u64.pow(digits)

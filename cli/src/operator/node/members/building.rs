@@ -108,7 +108,7 @@ pub(super) fn adopt(
     let adopted = adoption::adopt(
         &offered,
         &adoption::AnswerArgs::default(),
-        Consent::new(false, false),
+        Consent::default(),
         &park,
         &mut Output::new(false, io::stderr()),
     );

@@ -41,7 +41,7 @@ impl Changes {
             |choice| keys.calculate(&list.differences, choice, &pending, &reason, park, registry);
         let is_allowed = args.replace.is_allowed(consent, park);
         let mut calculated = calculate(choice);
-        if args.yes && !is_allowed {
+        if args.yes.is_bare() && !is_allowed {
             // These values will not be replaced, so a failure to calculate their correction is
             // not an error.
             let candidates = list

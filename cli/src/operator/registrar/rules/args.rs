@@ -279,7 +279,7 @@ pub(crate) struct MeterResetArgs {
     pub(crate) last: WattHours,
 
     /// Register reading just after the reset
-    #[arg(long, value_name = "ENERGY", value_parser = amount::energy, default_value = "0Wh")]
+    #[arg(long, value_name = "ENERGY", value_parser = amount::energy)]
     pub(crate) start: WattHours,
     #[command(flatten)]
     pub(crate) consent: Consent,
@@ -301,7 +301,7 @@ pub(crate) struct MeterReplaceArgs {
     pub(crate) last: WattHours,
 
     /// Initial register reading of the new meter
-    #[arg(long, value_name = "ENERGY", value_parser = amount::energy, default_value = "0Wh")]
+    #[arg(long, value_name = "ENERGY", value_parser = amount::energy)]
     pub(crate) start: WattHours,
 
     /// A final time-of-use register of the old meter, such as valley=812.4kWh (repeatable)

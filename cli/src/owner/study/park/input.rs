@@ -65,7 +65,7 @@ pub(in crate::owner::study) fn read(
         may_spread |= spread;
     }
     let typed = meter_file::options(&reader.file_options(last)?)?.placements;
-    let can_ask = !args.yes && is_possible(settings);
+    let can_ask = !args.yes.is_given() && is_possible(settings);
     reader.read(last, &earlier, |source, how, options| {
         let sources = Vec::from_iter(earlier.iter().chain([&source]));
         let mut file = files::join(&sources, options, can_ask)?;
@@ -101,7 +101,7 @@ pub(in crate::owner::study) fn read(
 
         let open = plants::owner_question(&file, &attempt.content, &stated, &options);
         match open.filter(|_| attempt.unresolved.is_empty()) {
-            Some((question, is_likely)) if can_ask || is_likely && !args.yes => {
+            Some((question, is_likely)) if can_ask || is_likely && !args.yes.is_bare() => {
                 attempt.unresolved.push(question)
             }
             Some((question, _)) => attempt.how.push(tr!(
@@ -151,7 +151,7 @@ impl Reader<'_> {
         finish: impl Fn(Source, Vec<String>, &ReadOptions) -> Result<Attempt<T>, FileError>,
     ) -> Result<T, Failure> {
         let Reader { args, settings, .. } = *self;
-        if !args.yes && path.metadata().is_ok_and(|it| it.len() > BYTES_MAX) {
+        if !args.yes.is_bare() && path.metadata().is_ok_and(|it| it.len() > BYTES_MAX) {
             return Err(meter_file::failure(too_large()));
         }
         let bytes = meter_file::bytes(path, FILE_BYTES_MAX)?;
@@ -166,19 +166,20 @@ impl Reader<'_> {
             options.add("nights=zero").expect("the option exists");
             options.default_zone = Some(Zone::fixed(args.offset()));
             (options.accepts_totals, options.assumes_months) = (true, true);
-            options.can_ask &= !args.yes;
+            options.can_ask &= !args.yes.is_given();
             let now = u64::try_from(jiff::Timestamp::now().as_millisecond()).ok();
             options.now = now.map(|it| DeliveryInterval::containing(Timestamp(it)));
-            options.readings_max = (!args.yes).then(|| READINGS_MAX.saturating_sub(count));
+            options.readings_max =
+                (!args.yes.is_bare()).then(|| READINGS_MAX.saturating_sub(count));
             let mut file =
                 wattle_files::read(&bytes, &options).map_err(|error| match error.reason {
-                    Reason::TooManyReadings if !args.yes => too_large(),
+                    Reason::TooManyReadings if !args.yes.is_bare() => too_large(),
                     _ => error,
                 })?;
             file.check()?;
             file.has_participant_column |= has_own_columns(&bytes);
             let mut open = balance::resolve_columns(&mut file, &options).into_iter();
-            if let Some(question) = open.next().filter(|_| !args.yes) {
+            if let Some(question) = open.next().filter(|_| !args.yes.is_bare()) {
                 return Err(question);
             }
             names::resolve(&mut file, &options)?;

@@ -90,9 +90,11 @@ pub(crate) struct MeterArgs {
     #[arg(long, value_name = "POWER", value_parser = amount::power)]
     pub(crate) rated: u32,
 
-    /// Register reading at the start of the first interval
-    #[arg(long, value_name = "ENERGY", value_parser = amount::energy, default_value = "0Wh")]
-    pub(crate) register: WattHours,
+    /// Register reading at the start of the first interval; required with --mode periodic
+    /// [default: 0Wh]
+    #[arg(long, value_name = "ENERGY", value_parser = amount::energy,
+        required_if_eq("mode", "periodic"))]
+    pub(crate) register: Option<WattHours>,
 
     /// First metered interval [default: the next open interval]
     #[arg(long, value_name = "TIME")]

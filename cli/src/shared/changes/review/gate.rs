@@ -9,14 +9,15 @@ use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::record::Record;
 use wattle_formats::registration::{MeterId, Registration};
-use wattle_office::plan::{Doubt, DoubtCode, Plan, Refusal, derive};
-use wattle_office::review::{self, Effect, Impact, Reviewed};
+use wattle_office::plan::{Doubt, Plan, Refusal, derive};
+use wattle_office::review::{self, Confirmed, Effect, Impact, Reviewed};
 use wattle_words::terminal;
 use wattle_words::text::printable;
 
-use super::{Consent, confirm_doubts, remedy, warn};
+use super::{Consent, remedy, warn};
 use crate::shared::client::park::{Park, RecordedEvent};
 use crate::shared::client::records::NodeRecords;
+use crate::shared::terminal::doubts::Yes;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::question;
@@ -37,7 +38,6 @@ pub(crate) struct Gate<'a> {
     /// One for each action, if a rejection of one does not hold up the others.
     labels: Option<Vec<String>>,
     is_follow_up: bool,
-    is_strict: bool,
 }
 
 /// An action that has passed the gate.
@@ -80,12 +80,11 @@ impl<'a> Gate<'a> {
             question: None,
             labels: None,
             is_follow_up: false,
-            is_strict: false,
         }
     }
 
     /// For actions that follow from a decision which the user has already made, such as the
-    /// agent's orders. It shows only new doubts, asks nothing and drafts no bills.
+    /// agent's orders. It confirms probable mistakes, asks nothing and drafts no bills.
     pub(crate) fn follow_up(
         park: &'a Park<'a>,
         registry: &'a Registry,
@@ -93,7 +92,7 @@ impl<'a> Gate<'a> {
     ) -> Gate<'a> {
         Gate {
             is_follow_up: true,
-            ..Gate::with_key(park, registry, Consent::new(true, false), key)
+            ..Gate::with_key(park, registry, Consent::new(Yes::ALL, false), key)
         }
     }
 
@@ -113,12 +112,6 @@ impl<'a> Gate<'a> {
     /// Reads each of these meters with its own key.
     pub(crate) fn with_meter_keys(self, meter_keys: BTreeMap<MeterId, SigningKey>) -> Gate<'a> {
         Gate { meter_keys, ..self }
-    }
-
-    /// Lets a doubt stop a dry run too, as tenants' orders do.
-    pub(crate) fn strict(self) -> Gate<'a> {
-        let is_strict = true;
-        Gate { is_strict, ..self }
     }
 
     /// Reviews a plan, shows it and asks about it. Returns `None` in a dry run.
@@ -156,9 +149,9 @@ impl<'a> Gate<'a> {
         reviewed: &Reviewed,
         output: &mut Output<'_>,
     ) -> Result<Option<Vec<ConfirmedAction>>, Failure> {
-        let Consent { yes, dry_run } = self.consent;
+        // A predicted rejection stops everything, except the other items of a file.
         let obstacle = reviewed.obstacle().filter(|it| it.rule.is_some());
-        let stop = obstacle.filter(|it| self.stops_at(it, reviewed, output));
+        let stop = obstacle.filter(|_| self.consent.dry_run || self.labels.is_none());
         // A person is not asked about something that cannot be signed. A script hears first of a
         // probable mistake, which is often the cause of the rejection.
         if let Some(it) = stop.filter(|_| self.can_ask() || reviewed.rejected().is_none()) {
@@ -169,10 +162,7 @@ impl<'a> Gate<'a> {
         }
         let is_new = |it: &&Doubt| !output.doubts.contains(it);
         let new: Vec<Doubt> = reviewed.doubts().iter().filter(is_new).cloned().collect();
-        // `--yes` does not confirm a repeated reference, so that a script can be run again safely.
-        let is_repeated = new.iter().any(|it| it.code == DoubtCode::RepeatedReference);
-        let is_answered = yes && !is_repeated || dry_run && !self.is_strict;
-        confirm_doubts(&new, self.park.settings, is_answered)?;
+        self.consent.confirm(&new, self.park.settings)?;
         if let Some(obstacle) = stop {
             return Err(self.rejection(obstacle, reviewed));
         }
@@ -180,10 +170,10 @@ impl<'a> Gate<'a> {
         if !self.is_follow_up && !reviewed.effect().is_empty() {
             output.effect = Some(reviewed.effect().clone());
         }
-        if dry_run {
+        if self.consent.dry_run {
             return Ok(None);
         }
-        if reviewed.doubts().is_empty() && !reviewed.actions().is_empty() {
+        if Confirmed::of(reviewed.doubts()).is_empty() && !reviewed.actions().is_empty() {
             self.agree(reviewed.effect())?;
         }
 
@@ -229,19 +219,7 @@ impl<'a> Gate<'a> {
     }
 
     fn can_ask(&self) -> bool {
-        !self.consent.yes && question::is_possible(self.park.settings)
-    }
-
-    /// Whether to stop before signing. Otherwise a script gets the ledger's own outcome, unless
-    /// that would leave a change half done.
-    fn stops_at(&self, obstacle: &Refusal, reviewed: &Reviewed, output: &Output<'_>) -> bool {
-        if self.consent.dry_run || self.labels.is_some() || self.is_follow_up {
-            return self.consent.dry_run;
-        }
-        match reviewed.rejected().filter(|_| obstacle.remedy.is_none()) {
-            Some(index) => self.can_ask() || index > 0 && !self.consent.yes,
-            None => !output.is_json(),
-        }
+        !self.consent.yes.is_given() && question::is_possible(self.park.settings)
     }
 
     fn rejection(&self, obstacle: &Refusal, reviewed: &Reviewed) -> Failure {

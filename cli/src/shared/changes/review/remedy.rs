@@ -96,7 +96,8 @@ pub(super) fn remedy(
                 "record it with the same registers at 00:00 on the first day of the oldest open \
                  month, and the next bill settles the energy. To correct a recorded one, \
                  repeat: {}",
-                "wattle registrar meter-replace --meter ID --interval TIME --last ENERGY"
+                "wattle registrar meter-replace --meter ID --interval TIME --last ENERGY \
+                 --start ENERGY"
             )
         }
         (Rejection::GateClosed, _) if action.effective_from().is_some_and(is_covered) => {

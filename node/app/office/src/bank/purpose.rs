@@ -17,6 +17,7 @@ const NEUTRAL_TERMS: &str = "电费|电款|汇款|付款|收款|来款|入款|�
 const ENGLISH_PURPOSES: &str = "rent|rental|lease|deposit|bond|fee|fees|parking|water|loan";
 const ELECTRICITY: [&str; 4] = ["电费", "用电", "购电", "electric"];
 const BILLS: [&str; 3] = ["账单", "结算单", "bill"];
+const PREPAYMENTS: [&str; 6] = ["预付", "预存", "预缴", "充值", "prepay", "advance"];
 const CONJUNCTIONS: &str = "及和与加+、&";
 /// Without a purpose, a payment may cover the debt and this many usual amounts in advance.
 const ADVANCE_FACTOR: i128 = 3;
@@ -192,6 +193,16 @@ fn is_due(amount: i128, payer: &Customer, debt: &Receivable) -> bool {
         .chain(drafted)
         .chain([debt.outstanding, debt.overdue])
         .any(|due| due == amount)
+}
+
+/// Whether a receipt says itself that it pays for electricity in advance.
+pub(super) fn is_prepayment(one: &Transaction, payer: &Customer) -> bool {
+    let mut texts = [&one.memo]
+        .into_iter()
+        .chain(&one.other)
+        .map(|text| without(text, &names(payer)));
+    names_electricity(one, payer)
+        && texts.any(|text| PREPAYMENTS.iter().any(|it| text.contains(it)))
 }
 
 /// Whether any of a receipt's texts mentions electricity or a bill.

@@ -84,19 +84,18 @@ pub(super) fn add(conversion: &mut Conversion<'_>, records: &dyn Records) {
     }
 }
 
-/// A warning for each column that a guess leaves unbilled.
-pub(super) fn guessed_columns(sheet: &BillingSheet) -> impl Iterator<Item = Doubt> {
+/// The columns of numbers whose role nobody has stated.
+pub(super) fn unclear_columns(sheet: &BillingSheet) -> impl Iterator<Item = Doubt> {
     let guessed = (1..)
         .zip(&sheet.columns)
         .filter(|(_, column)| column.is_guessed);
     guessed.map(|(number, column)| {
         let text = tr!(
-            "the column “{0}” has numbers that are not billed, because its role is unclear. State \
-             it with {1}",
+            "the column “{0}” has numbers, but its role is unclear. State it with {1}",
             column.header,
             shown::option("as", format!("column:#{number}=ROLE"))
         );
-        Doubt::question(DoubtCode::ColumnRole, text)
+        Doubt::missing(DoubtCode::ColumnRole, text)
     })
 }
 
@@ -156,7 +155,7 @@ fn doubt_about_rows(
             line_numbers(&lines)
         );
     }
-    Some(Doubt::blocking_doubt(DoubtCode::StatedEnergy, text))
+    Some(Doubt::mistake(DoubtCode::StatedEnergy, text))
 }
 
 /// A total in another role would change the bills and remove their check at once.
@@ -180,7 +179,7 @@ fn misused_total(conversion: &Conversion<'_>) -> Option<Doubt> {
         header,
         role.label()
     );
-    Some(Doubt::blocking_doubt(DoubtCode::ImplausiblePrice, text))
+    Some(Doubt::mistake(DoubtCode::ImplausiblePrice, text))
 }
 
 /// What follows for the losses, if a sheet registers meters but no main meter.

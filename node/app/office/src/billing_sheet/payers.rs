@@ -28,8 +28,10 @@ const OFFERED_METERS_MAX: usize = 20;
 #[derive(Debug, Clone)]
 pub(super) struct PayerQuestion {
     pub(super) text: String,
-    /// The answers that differ from the guess, the likeliest first.
+    /// The answers that differ from what the row suggests, the likeliest first.
     corrections: Vec<&'static str>,
+    /// The options that answer it, once the row's menu is complete.
+    answers: Vec<String>,
 }
 
 /// How well a row's name fits a registered tenant.
@@ -109,37 +111,41 @@ pub(super) fn decide<'a>(
     }
 }
 
-/// Turns a row's question into a problem, so that the row is left out.
+/// Turns a row's question into a problem, so that the row is left out until it is answered.
 pub(super) fn await_answer(row: &mut ConvertedRow<'_>) {
-    let Some(question) = &row.question else {
+    if row.problem.is_some() {
+        row.question = None;
+    }
+    let Some(mut question) = row.question.take() else {
         return;
     };
-    let text = tr!("{}. Who is billed for this row?", question.text);
-    row.problem.get_or_insert(text);
+
+    let chosen = row.choices.iter().filter(|choice| choice.is_chosen);
+    let others = question.corrections.iter().map(|answer| row.option(answer));
+    question.answers = chosen
+        .map(|choice| choice.option.clone())
+        .chain(others)
+        .collect();
+    row.problem = Some(tr!("{}. Who is billed for this row?", question.text));
+    row.question = Some(question);
     for choice in &mut row.choices {
         choice.is_chosen = false;
     }
 }
 
-/// Says what was guessed for a row, and which options correct or confirm that.
-pub(super) fn warning(row: &ConvertedRow<'_>) -> Option<Doubt> {
-    let question = row.question.as_ref().filter(|_| row.problem.is_none())?;
-    let guess = row.choices.iter().find(|choice| choice.is_chosen)?;
-    let flag = |option: &str| shown::option("as", option);
-    let corrections = question
-        .corrections
-        .iter()
-        .map(|answer| flag(&row.option(answer)));
+/// An unclear payer, with the options that state it, the likeliest first.
+pub(super) fn missing_payer(row: &ConvertedRow<'_>) -> Option<Doubt> {
+    let question = row.question.as_ref()?;
+    let options = question.answers.iter();
+    let flags = Vec::from_iter(options.map(|option| shown::option("as", option)));
 
     let text = tr!(
-        "line {0}: {1}. It is taken as “{2}”. If that is wrong, add {3}. To confirm it, add {4}",
+        "line {0}: {1}. State who is billed for it with {2}",
         row.source.line,
         question.text,
-        guess.label,
-        Vec::from_iter(corrections).join(&tr!(" or ")),
-        flag(&guess.option)
+        flags.join(&tr!(" or "))
     );
-    Some(Doubt::question(DoubtCode::RowPayer, text))
+    Some(Doubt::missing(DoubtCode::RowPayer, text))
 }
 
 impl<'a> Decider<'a, '_> {
@@ -274,7 +280,11 @@ impl<'a> Decider<'a, '_> {
             [RowKind::Tenant, RowKind::CommonArea, RowKind::Omitted].map(RowKind::word);
         let ask = |text, corrections: &[&'static str]| {
             let corrections = corrections.to_vec();
-            Some(PayerQuestion { text, corrections })
+            Some(PayerQuestion {
+                text,
+                corrections,
+                answers: Vec::new(),
+            })
         };
 
         match row.kind {
@@ -519,11 +529,13 @@ impl<'a> Decider<'a, '_> {
                     holder
                 ),
                 corrections: vec![SUCCESSOR],
+                answers: Vec::new(),
             });
         } else if source.is_hidden && !row.answers.name_payer() {
             row.question = Some(PayerQuestion {
                 text: hidden_text(source),
                 corrections: vec![RowKind::Omitted.word()],
+                answers: Vec::new(),
             });
         }
     }

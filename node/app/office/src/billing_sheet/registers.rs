@@ -1,13 +1,13 @@
 //! The registers that a sheet's rows open and close the month with.
 
 use tr::tr;
-use wattle_files::sheet::RowKind;
+use wattle_files::sheet::{RowKind, SheetRole};
 use wattle_files::{ReadOptions, Series, Zone, ratio_text};
 use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::{MeterId, Ratio};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
-use wattle_words::shown;
+use wattle_words::{amount, shown};
 
 use super::period::{self, SheetPeriod};
 use super::values::Registers;
@@ -138,6 +138,15 @@ fn offer_replacement(
     Some(())
 }
 
+/// Whether a row states energy, or a total above its fee.
+fn is_charged(row: &ConvertedRow<'_>) -> bool {
+    let total = row
+        .source
+        .get(SheetRole::Amount)
+        .and_then(|text| amount::money(text).ok());
+    row.values.energy > Some(WattHours::ZERO) || total > Some(row.values.fee.unwrap_or_default())
+}
+
 fn note_gaps(row: &mut ConvertedRow<'_>) {
     let is_new = row.status == RowStatus::New;
     match (row.values.previous, row.values.current) {
@@ -149,6 +158,12 @@ fn note_gaps(row: &mut ConvertedRow<'_>) {
             row.problem = Some(tr!(
                 "the reading is below the previous one. If the meter rolled over or was replaced, \
                  import the row without its current reading, and record a replacement first"
+            ));
+        }
+        (None, _) if is_new && is_charged(row) => {
+            row.problem = Some(tr!(
+                "the row is charged for energy, but has no previous reading. Enter it, or 0 for a \
+                 new meter"
             ));
         }
         (None, _) if is_new => row.notes.push(tr!(

@@ -192,7 +192,10 @@ impl CheckedForm {
             ..
         } = submission;
         self.later = later;
-        let mut reviewed = review::review(plan, park, records).map_err(|it| it.page_text())?;
+        let mut reviewed = review::review(plan, park, records).map_err(|refusal| {
+            self.form.missing.clone_from(&refusal.missing);
+            refusal.page_text()
+        })?;
 
         if !command.is_empty() {
             self.is_whole = is_whole && reviewed.is_tried() && reviewed.obstacle().is_none();
@@ -208,11 +211,9 @@ impl CheckedForm {
             }
         }
 
-        let doubts = reviewed.doubts().iter();
         let shown = Review {
             facts: reviewed.preview().to_vec(),
-            doubts: doubts.clone().map(|it| it.text.clone()).collect(),
-            codes: doubts.map(|it| it.code).collect(),
+            doubts: reviewed.doubts().to_vec(),
             notes: reviewed.notes().to_vec(),
             actions: if command.is_empty() {
                 reviewed.actions().to_vec()
@@ -261,7 +262,11 @@ pub(super) fn defer(
     }
 
     // Only a list skips what is already done when it is planned again.
-    let is_divisible = name == "list" && !review.codes.contains(&DoubtCode::ValuesDiffer);
+    let is_divisible = name == "list"
+        && review
+            .doubts
+            .iter()
+            .all(|doubt| doubt.code != DoubtCode::ValuesDiffer);
     let count = if is_divisible { allowed } else { 0 };
     review.actions.truncate(count);
     review.actions.push(request.clone());

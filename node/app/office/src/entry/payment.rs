@@ -15,7 +15,7 @@ pub fn check(
     park: Park<'_>,
     records: &mut dyn Records,
 ) -> CheckedForm {
-    let inputs = vec![
+    let mut inputs = vec![
         Input::new(
             "participant",
             InputKind::Choice(tenants(customers)),
@@ -30,6 +30,12 @@ pub fn check(
             tr!("Transaction or receipt number"),
         ),
     ];
+    let number = fields.get("reference").and_then(|typed| text(typed).ok());
+    let earlier_uses = number.map_or_else(Vec::new, |number| deposits_numbered(&number, customers));
+    if !earlier_uses.is_empty() {
+        let label = tr!("This is a separate transfer with the same number");
+        inputs.push(Input::new("again", InputKind::Check, label).optional());
+    }
 
     Form {
         title: tr!("Enter a payment"),
@@ -48,7 +54,9 @@ pub fn check(
         let date = form.required("date", str::parse::<Date>)?;
         let number = form.required("reference", text)?;
         let mut request = PaymentRequest::new(customer.id, amount, &number);
-        (request.date, request.earlier_uses) = (Some(date), deposits_numbered(&number, customers));
+        request.date = Some(date);
+        request.earlier_uses = earlier_uses;
+        request.is_separate = fields.get("again").is_some();
         receive(&request, park).map_err(|it| it.page_text())
     })
 }

@@ -12,6 +12,7 @@ use super::read::{MeterRead, already_recorded, reading_time};
 use super::{Input, Review};
 use crate::directory::{self, ListedMeter};
 use crate::plan::Plan;
+use crate::review::{Confirmed, unconfirmed};
 use crate::{Fields, Park, Records};
 
 /// The meters of one building, or the main meters.
@@ -99,9 +100,10 @@ pub fn check(
             continue;
         }
         let own = own.with("at", time).with("step", "sign");
+        let confirmed = Confirmed::in_field(own.get("checked"));
         let read = MeterRead::at(&meter, at, park, records);
         match read.and_then(|it| it.check(&own, records).form.review) {
-            Some(Ok(review)) if review.doubts.is_empty() || own.get("checked").is_some() => {
+            Some(Ok(review)) if unconfirmed(&review.doubts, confirmed).is_empty() => {
                 round.ready.push((meter, review))
             }
             Some(Ok(review)) => round.doubtful.push((meter, review)),

@@ -85,7 +85,7 @@ fn kind_of(meter: MeterId, park: Park<'_>) -> Option<MeterKind> {
 /// Shows how a new key's register relates to the ledger's.
 fn describe_register(offer: &Offer, park: Park<'_>, plan: &mut Plan) {
     if let Some(missing) = &offer.missing_opening {
-        plan.doubts.push(opening_doubt(&offer.meter, missing, park));
+        plan.doubts.push(opening_doubt(missing));
     } else if offer.case != Case::Unchanged {
         plan.show(offer.label(park), offer.comparison(park));
         plan.doubts.extend(offer.use_doubt(park));
@@ -121,7 +121,7 @@ fn change_key(
                 remedy,
             ));
         }
-        let doubt = Doubt::blocking_doubt(DoubtCode::GatewayActive, what);
+        let doubt = Doubt::mistake(DoubtCode::GatewayActive, what);
         plan.doubts.push(doubt.of_meter(offer.id()));
     }
 
@@ -177,7 +177,7 @@ fn twin_doubt(offer: &Offer, all: &[GatewayMeter], park: Park<'_>) -> Option<Dou
         shown::energy(register),
         twin.meter
     );
-    Some(Doubt::blocking_doubt(DoubtCode::SecondMeter, text).of_meter(offer.id()))
+    Some(Doubt::mistake(DoubtCode::SecondMeter, text).of_meter(offer.id()))
 }
 
 /// Questions a new meter if its point has one of the same kind, because both would be billed.
@@ -201,7 +201,7 @@ pub(super) fn second_meter_doubt(first: MeterId) -> Doubt {
          same device, let the gateway adopt that meter instead (wattle metering adopt).",
         first
     );
-    Doubt::question(DoubtCode::SecondMeter, text)
+    Doubt::mistake(DoubtCode::SecondMeter, text)
 }
 
 /// A plant's own meter counts its output as an import or an export, but so does a mistyped ID's.
@@ -228,6 +228,6 @@ fn kind_doubt(offer: &Offer, park: Park<'_>) -> Result<Option<Doubt>, Refusal> {
     }
 
     let text = tr!("{}. That is right only for the plant's own meter.", what);
-    let doubt = Doubt::blocking_doubt(DoubtCode::OtherDevice, text).of_meter(offer.id());
+    let doubt = Doubt::mistake(DoubtCode::OtherDevice, text).of_meter(offer.id());
     Ok((offer.case != Case::Unchanged).then_some(doubt))
 }

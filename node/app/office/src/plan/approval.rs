@@ -16,7 +16,7 @@ use wattle_formats::registration::is_text;
 use wattle_market::interval::LocalMonth;
 use wattle_reports::comparison::real_bills_notice;
 
-use super::{Doubt, DoubtCode, Plan, Refusal};
+use super::{Doubt, DoubtCode, DoubtKind, Plan, Refusal};
 use crate::Park;
 
 /// What an approval considers besides the draft.
@@ -39,8 +39,8 @@ pub struct Warning {
     pub text: String,
     /// The reason. Without one, the regulator sees the warning as unexplained.
     pub reason: String,
-    /// Whether the month is probably misbilled, so that a script stops too.
-    pub stops: bool,
+    /// What it demands of the approver.
+    pub kind: DoubtKind,
     /// The doubt that asks about it.
     doubt: DoubtCode,
     overrides: Vec<Override>,
@@ -78,38 +78,37 @@ pub fn input_remarks(
     remarks
 }
 
-/// One doubt for each kind of problem. It stops a script if any of its problems does.
+/// One doubt for each code, of the most demanding kind among its problems.
 fn doubts(problems: &[Warning]) -> Vec<Doubt> {
     use DoubtCode::{DraftWarnings, FailedChecks};
-    let mut kinds = Vec::new();
+    let mut codes = Vec::new();
     for problem in problems {
-        if !kinds.contains(&problem.doubt) {
-            kinds.push(problem.doubt);
+        if !codes.contains(&problem.doubt) {
+            codes.push(problem.doubt);
         }
     }
     // The doubts that only count their problems come last.
-    kinds.sort_by_key(|kind| (*kind == FailedChecks, *kind == DraftWarnings));
+    codes.sort_by_key(|code| (*code == FailedChecks, *code == DraftWarnings));
 
     let doubt = |code| {
-        let own: Vec<&Warning> = problems.iter().filter(|it| it.doubt == code).collect();
-        let worst = own.iter().find(|it| it.stops).or(own.first())?;
-        let text = match code {
+        let own = Vec::from_iter(problems.iter().filter(|problem| problem.doubt == code));
+        let worst = own.iter().rev().max_by_key(|problem| problem.kind)?;
+        let mut text = match code {
             DraftWarnings => tr!("unresolved warnings in the draft: {}", own.len()),
             FailedChecks => tr!(
                 "failures in the reconciliation: {}",
-                own.iter().map(|it| it.overrides.len()).sum::<usize>()
+                own.iter()
+                    .map(|problem| problem.overrides.len())
+                    .sum::<usize>()
             ),
             _ => worst.text.clone(),
         };
-        Some(if !worst.stops {
-            Doubt::question(code, text)
-        } else if code == FailedChecks {
-            Doubt::blocking_doubt(code, tr!("{0}; {1}", text, worst.text))
-        } else {
-            Doubt::blocking_doubt(code, text)
-        })
+        if code == FailedChecks && worst.kind != DoubtKind::Note {
+            text = tr!("{0}; {1}", text, worst.text);
+        }
+        Some(Doubt::new(worst.kind, code, text))
     };
-    kinds.into_iter().filter_map(doubt).collect()
+    codes.into_iter().filter_map(doubt).collect()
 }
 
 /// Plans the approval of a draft, which is itself the preview. The approval is the last action.

@@ -84,7 +84,7 @@ pub(crate) fn doubt(
         .map(misplaced_text)
         .or_else(|| dayless_text(lines, park))?;
     let text = format!("{what} {}", remedy(lines.month, park));
-    Some(Doubt::blocking_doubt(DoubtCode::MisplacedEnergy, text))
+    Some(Doubt::mistake(DoubtCode::MisplacedEnergy, text))
 }
 
 /// Whether the park has recorded a year's holidays.

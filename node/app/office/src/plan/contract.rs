@@ -8,6 +8,7 @@ use wattle_market::point::PointId;
 use wattle_market::settlement::supply::{Sharing, SupplyPrice};
 use wattle_market::units::Price;
 
+use super::DoubtKind;
 use super::{Plan, Refusal};
 use crate::{Park, Period};
 
@@ -78,7 +79,7 @@ pub fn propose(request: &OfferRequest) -> Result<(SupplyOffer, Plan), Refusal> {
 /// Plans the acceptance of a proposal.
 pub fn plan_acceptance(contract: u64, park: Park<'_>) -> Plan {
     let mut plan = Plan::of([accept(contract)]);
-    plan.check_price_basis(park.next_open(), false, park);
+    plan.check_price_basis(park.next_open(), DoubtKind::Note, park);
     plan
 }
 

@@ -63,7 +63,7 @@ pub fn unconfirmed(count: usize) -> Option<Doubt> {
         "notes of an earlier correction are not countersigned yet, and count as posted: {}",
         count
     );
-    (count > 0).then(|| Doubt::question(DoubtCode::PendingCorrection, text))
+    (count > 0).then(|| Doubt::mistake(DoubtCode::PendingCorrection, text))
 }
 
 /// Doubts a correction if a note that cannot be recalculated may already compensate for the error.
@@ -83,7 +83,7 @@ pub(crate) fn undeducted<'a>(
         note.reason,
         directory
     );
-    Some(Doubt::blocking_doubt(DoubtCode::NoteNotDeducted, text))
+    Some(Doubt::mistake(DoubtCode::NoteNotDeducted, text))
 }
 
 /// A correction, calculated.

@@ -70,9 +70,7 @@ pub(crate) fn below_mean(
         shown::kwh(watts),
         shown::kwh(mean_w)
     );
-    let mut doubt = Doubt::question(DoubtCode::DemandBelowMean, text);
-    doubt.is_probably_wrong = 2 * watts < mean_w;
-    Some(doubt)
+    Some(Doubt::mistake(DoubtCode::DemandBelowMean, text))
 }
 
 /// The same doubts about a draft, whose readings may have been entered after its demands.

@@ -45,6 +45,6 @@ pub fn restate(year: u16, factor: &CarbonFactor, park: Park<'_>) -> Result<Plan,
     ];
     let doubts = doubts.into_iter().flatten();
     plan.doubts
-        .extend(doubts.map(|text| Doubt::blocking_doubt(DoubtCode::ImplausibleFactor, text)));
+        .extend(doubts.map(|text| Doubt::mistake(DoubtCode::ImplausibleFactor, text)));
     Ok(plan)
 }

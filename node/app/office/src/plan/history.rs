@@ -10,7 +10,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_ordered::Map;
 use wattle_words::shown;
 
-use super::{Doubt, DoubtCode};
+use super::{Doubt, DoubtCode, DoubtKind};
 use crate::{Park, Period, Records, directory};
 
 const DAY: u64 = DeliveryInterval::PER_DAY;
@@ -21,20 +21,20 @@ const MONTH: u64 = 31 * DAY;
 /// The shortest previous period.
 const PERIOD_MIN: u64 = 3 * DAY;
 /// Daily use that changes by this factor suggests a mistyped digit.
-const DOUBTFUL_FACTOR: i128 = 3;
+pub(crate) const DOUBTFUL_FACTOR: i128 = 3;
 /// Below this daily energy a unit was probably vacant, or a park had hardly any surplus to export.
 const STANDSTILL_DAILY_WH: i128 = 2_000;
-/// A typed rise by this factor is more likely a mistake than the end of a shutdown.
-pub(crate) const TYPED_WRONG_FACTOR: i128 = 5;
 /// Values that a device logged have no typing errors, but they can have the wrong unit or ratio.
 const LOGGED_WRONG_FACTOR: i128 = 50;
+/// A sunny month can export this many times as much as the one before.
+const EXPORT_WRONG_FACTOR: i128 = 5;
 
 /// The rise that is probably a mistake. More than one value a day shows that a device logged them.
 pub(crate) fn wrong_factor(count: usize, (first, last): Period) -> i128 {
     if count as u64 > 2 + (last.0 - first.0) / DAY {
         LOGGED_WRONG_FACTOR
     } else {
-        TYPED_WRONG_FACTOR
+        DOUBTFUL_FACTOR
     }
 }
 
@@ -137,17 +137,29 @@ impl Usage {
                 shown::short_kwh(daily),
                 shown::short_kwh(usual)
             ),
-            is_probably_wrong: usual >= STANDSTILL_DAILY_WH && daily > usual * wrong_factor,
+            kind: DoubtKind::mistake_if(
+                usual >= STANDSTILL_DAILY_WH && daily > usual * wrong_factor,
+            ),
             meter: None,
         })
     }
 }
 
-/// Whether a change in a meter's daily energy is worth a question. An export is what remains of a
-/// plant's output, so it swings with the weather, and only a probable mistake is.
-pub(crate) fn is_notable(doubt: &Doubt, meter: MeterId, park: Park<'_>) -> bool {
-    let mut devices = directory::devices(park);
-    doubt.is_probably_wrong || !devices.any(|it| (it.0, it.1) == (meter, MeterKind::Export))
+/// The doubt about a meter's daily energy. An export is what remains of a plant's output, so it
+/// swings with the weather, and only a rise that the seasons do not explain is worth a word.
+pub(crate) fn meter_doubt(
+    meter: MeterId,
+    (usage, previous): (Usage, Usage),
+    wrong_factor: i128,
+    park: Park<'_>,
+) -> Option<Doubt> {
+    let doubt = usage.daily_use_doubt(previous, wrong_factor)?;
+    if !directory::devices(park).any(|it| (it.0, it.1) == (meter, MeterKind::Export)) {
+        return Some(doubt);
+    }
+
+    let doubt = usage.daily_use_doubt(previous, wrong_factor.max(EXPORT_WRONG_FACTOR))?;
+    (doubt.kind == DoubtKind::Mistake).then_some(doubt)
 }
 
 /// A meter's readings up to an interval.

@@ -5,7 +5,7 @@ use wattle_client::api::MeterRegisters;
 use wattle_files::{ReadOptions, Values};
 use wattle_formats::event::{Action, Reading};
 
-use super::history::{History, is_notable, wrong_factor};
+use super::history::{History, meter_doubt, wrong_factor};
 use super::reading_rule::since_reading_day;
 use super::{Doubt, Usage};
 use crate::readings::{Converted, Import, Problem, RegisterHistory, is_primary};
@@ -107,8 +107,7 @@ pub fn review(
     let factor = wrong_factor(readings.len(), (first, last));
     let doubt = usage
         .zip(previous)
-        .and_then(|(usage, previous)| usage.daily_use_doubt(previous, factor))
-        .filter(|it| is_notable(it, import.meter, park));
+        .and_then(|both| meter_doubt(import.meter, both, factor, park));
 
     Ok(ImportPreview {
         owner: directory::owner(import.meter, last, park),

@@ -279,7 +279,7 @@ impl<'a> LeasePlanner<'a> {
                         point.id
                     );
                     plan.doubts
-                        .push(Doubt::question(DoubtCode::DemandPaidTwice, text));
+                        .push(Doubt::mistake(DoubtCode::DemandPaidTwice, text));
                 }
             }
             Some(LeasePricing::Average(uplift))

@@ -197,7 +197,7 @@ pub fn replace(
              between prices is estimated."
         );
         plan.doubts
-            .push(Doubt::blocking_doubt(DoubtCode::BandsMissing, text));
+            .push(Doubt::mistake(DoubtCode::BandsMissing, text));
     }
     Ok(plan)
 }

@@ -150,7 +150,7 @@ pub(crate) fn repetition<'a>(
 ) -> Option<Doubt> {
     let text = tr!("an identical note already exists");
     new.any(|note| standing.contains(&note))
-        .then(|| Doubt::blocking_doubt(DoubtCode::RepeatedNote, text))
+        .then(|| Doubt::mistake(DoubtCode::RepeatedNote, text))
 }
 
 /// Compares notes with their accounts.
@@ -185,7 +185,7 @@ pub fn review(notes: &[Note], customers: &[Customer], park: Park<'_>) -> Plan {
                 shown::money(account.outstanding)
             );
             plan.doubts
-                .push(Doubt::blocking_doubt(DoubtCode::WriteOffAboveDebt, text));
+                .push(Doubt::mistake(DoubtCode::WriteOffAboveDebt, text));
         }
     }
     plan

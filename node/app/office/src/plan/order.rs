@@ -16,46 +16,70 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::uncontracted;
 use wattle_market::units::{Money, Price, WattHours};
+use wattle_reports::balance::AccountSummary;
 use wattle_reports::checks::order::{self, CheckTime, OrderRefusal};
 use wattle_reports::checks::price::{PoolHistory, PriceSource, grid_price, worst_case};
 use wattle_reports::offers::is_same_time;
 use wattle_words::shown;
 
-use super::{Doubt, DoubtCode, Plan, Refusal};
-use crate::Park;
+use super::{Doubt, DoubtCode, DoubtKind, Plan, Refusal};
+use crate::{Park, Period};
 
-/// Who orders, as far as that is known.
-#[derive(Debug, Clone, Copy)]
+/// Who orders. A front end states every field, so that none can leave out the input of a guard.
+#[derive(Clone, Copy)]
 pub struct Trader<'a> {
     /// Park time.
     pub now: &'a CheckTime,
-    /// The account.
+    /// The account, unless a dry run has no key.
     pub participant: Option<ParticipantId>,
-    /// Its open orders, and the funds that the ledger has available for more.
+    /// Its open orders, and the funds that the ledger has available for more, if the key may read
+    /// them.
     pub funds: Option<(&'a [OpenOrder], Money)>,
-    /// The selling point's last week, and its holder's solar contracts.
+    /// Looks up the account after all usage so far, which explains a lack of funds.
+    pub account: &'a dyn Fn() -> Option<AccountSummary>,
+    /// A selling point's [`output_period`], and its holder's solar contracts.
     pub output: Option<(&'a [MeasuredInterval], &'a [SupplyContract])>,
-    /// The pool's recent prices. Without them, its price is estimated from ratings.
-    pub pool: Option<&'a PoolHistory>,
-    /// Whether the limits are those of [`pool_limit`], and not the trader's own.
-    pub has_pool_limits: bool,
-    /// Its orders whose command ended in an error, by the IDs that it would type.
-    pub unconfirmed: &'a [OpenOrder],
+    /// The pool's recent prices.
+    pub pool: &'a PoolHistory,
+    /// Its orders whose command ended in an error, and which count all the same.
+    pub unconfirmed: &'a [FailedOrder],
 }
 
-impl<'a> Trader<'a> {
-    /// A trader whose funds are left for the ledger to check.
-    pub fn new(time: &'a CheckTime, participant: Option<ParticipantId>) -> Self {
-        Trader {
-            now: time,
-            participant,
-            funds: None,
-            output: None,
-            pool: None,
-            has_pool_limits: false,
-            unconfirmed: &[],
-        }
-    }
+/// An order whose command ended in an error.
+#[derive(Debug, Clone)]
+pub struct FailedOrder {
+    /// The order as it was typed, with the ID that its trader would type.
+    pub typed: OpenOrder,
+    /// Whether it is still open. Otherwise it has traded.
+    pub is_open: bool,
+}
+
+/// Orders for consecutive intervals.
+#[derive(Debug, Clone)]
+pub struct OrderRequest {
+    /// The point.
+    pub point: PointId,
+    /// The side.
+    pub side: Side,
+    /// The first interval.
+    pub first: DeliveryInterval,
+    /// Whether the trader named that interval. Otherwise it is the next open one.
+    pub has_time: bool,
+    /// The quantity of each interval.
+    pub quantities: Vec<WattHours>,
+    /// The limit.
+    pub limit: Limit,
+    /// How they may be filled.
+    pub execution: Execution,
+}
+
+/// A limit price.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Limit {
+    /// The trader's own.
+    Fixed(Price),
+    /// Each interval's [`pool_limit`].
+    Pool,
 }
 
 /// How orders may be filled. The default accepts any part, at any time until gate closure.
@@ -69,43 +93,112 @@ pub struct Execution {
     pub is_immediate: bool,
 }
 
-/// Plans independent orders.
-pub fn submit(
-    items: &[OrderItem],
-    execution: Execution,
-    trader: Trader<'_>,
-    park: Park<'_>,
-) -> Plan {
-    let mut plan = check(items, &[], trader, park);
-    let expected = pool_price_text(items, trader.pool.unwrap_or(&PoolHistory::default()), park);
-    let expected =
-        expected.unwrap_or_else(|| tr!("none, because the grid is cheaper at that time"));
-    plan.show(tr!("Expected pool price"), expected);
-    plan.doubts.extend(
-        items
-            .iter()
-            .find_map(|it| shortfall_doubt(it, trader, park)),
-    );
-    plan.doubts
-        .extend(unconfirmed_doubt(items, trader.unconfirmed, park));
-    if let Some(first) = items.first() {
-        plan.check_price_basis(first.interval, trader.has_pool_limits, park);
+impl OrderRequest {
+    /// One order for each interval.
+    ///
+    /// # Errors
+    /// If the pool's limits are asked for an unknown point.
+    pub fn items(&self, pool: &PoolHistory, park: Park<'_>) -> Result<Vec<OrderItem>, Rejection> {
+        let item = |(later, quantity): (u64, &WattHours)| {
+            let interval = self.first.plus(later);
+            let limit = match self.limit {
+                Limit::Fixed(price) => price,
+                Limit::Pool => pool_limit(self.point, interval, self.side, pool, park)
+                    .ok_or(Rejection::UnknownPoint)?,
+            };
+            Ok(OrderItem {
+                point: self.point,
+                interval,
+                side: self.side,
+                quantity: *quantity,
+                limit,
+            })
+        };
+        (0..).zip(&self.quantities).map(item).collect()
     }
-    plan.actions.push(placement(items, execution));
-    plan
+
+    /// Whether the same words gave an earlier action, whose orders are `placed`. What the trader
+    /// did not type may have moved since: the next open interval, and the pool's price.
+    pub fn repeats(&self, earlier: &Action, placed: &[OrderItem]) -> bool {
+        let Some(start) = placed.first() else {
+            return false;
+        };
+
+        let first = if self.has_time {
+            self.first
+        } else {
+            start.interval
+        };
+        let typed = (0..).zip(&self.quantities).zip(placed);
+        let items = Vec::from_iter(typed.map(|((later, quantity), old)| OrderItem {
+            point: self.point,
+            interval: first.plus(later),
+            side: self.side,
+            quantity: *quantity,
+            limit: match self.limit {
+                Limit::Fixed(price) => price,
+                Limit::Pool => old.limit,
+            },
+        }));
+        items.len() == self.quantities.len() && *earlier == placement(&items, self.execution)
+    }
 }
 
-/// Doubts an order beside one that seemed to fail. With the same quantities, it was probably meant
-/// to take that one's place.
-fn unconfirmed_doubt(items: &[OrderItem], failed: &[OpenOrder], park: Park<'_>) -> Option<Doubt> {
-    let beside = |old: &OpenOrder| {
-        let place = (old.point, old.interval, old.side);
-        items
-            .iter()
-            .find(|new| (new.point, new.interval, new.side) == place)
+/// The intervals whose output an offer is compared with.
+pub fn output_period(now: &CheckTime) -> Period {
+    (
+        now.next_open.minus(DeliveryInterval::PER_WEEK),
+        now.next_open,
+    )
+}
+
+/// Plans independent orders. Returns them with their plan.
+///
+/// # Errors
+/// As [`OrderRequest::items`].
+pub fn submit(
+    request: &OrderRequest,
+    trader: Trader<'_>,
+    park: Park<'_>,
+) -> Result<(Vec<OrderItem>, Plan), Rejection> {
+    let items = request.items(trader.pool, park)?;
+    let mut plan = check(&items, &[], trader, park);
+    let expected = pool_price_text(&items, trader.pool, park)
+        .unwrap_or_else(|| tr!("none, because the grid is cheaper at that time"));
+    plan.show(tr!("Expected pool price"), expected);
+
+    let shortfalls = items
+        .iter()
+        .filter_map(|item| shortfall_doubt(item, trader, park));
+    plan.doubts
+        .extend(shortfalls.rev().max_by_key(|doubt| doubt.kind));
+    plan.doubts
+        .extend(unconfirmed_doubt(request, &items, trader.unconfirmed, park));
+    if request.limit == Limit::Pool {
+        for item in &items {
+            plan.check_price_basis(item.interval, DoubtKind::Missing, park);
+        }
+    }
+
+    plan.actions.push(placement(&items, request.execution));
+    Ok((items, plan))
+}
+
+/// Doubts an order beside one that seemed to fail, because it was probably meant to take that one's
+/// place. An order without a time may mean any of them.
+fn unconfirmed_doubt(
+    request: &OrderRequest,
+    items: &[OrderItem],
+    failed: &[FailedOrder],
+    park: Park<'_>,
+) -> Option<Doubt> {
+    let overlaps = |old: &OpenOrder| items.iter().any(|new| new.interval == old.interval);
+    let is_meant = |FailedOrder { typed, .. }: &&FailedOrder| {
+        (typed.point, typed.side) == (request.point, request.side)
+            && (!request.has_time || overlaps(typed))
     };
-    let pairs = Vec::from_iter(failed.iter().filter_map(|old| Some((old, beside(old)?))));
-    let (first, new) = *pairs.first()?;
+    let meant = Vec::from_iter(failed.iter().filter(is_meant));
+    let first = &meant.first()?.typed;
 
     let finding = tr!(
         "An earlier order of {0} at {1} for {2} ended in an error, but it counts, and this one \
@@ -114,30 +207,26 @@ fn unconfirmed_doubt(items: &[OrderItem], failed: &[OpenOrder], park: Park<'_>) 
         shown::unit_price(first.limit),
         park.time(first.interval)
     );
-    let remedy = if (pairs.len(), items.len()) == (1, 1) {
-        tr!(
+    let open = meant.iter().filter(|order| order.is_open);
+    let ids = Vec::from_iter(open.map(|order| order.typed.order.as_str()));
+    let remedy = match (&ids[..], items) {
+        ([], _) => tr!("It has traded; to see that, run: wattle trades"),
+        ([id], [new]) if meant.len() == 1 && overlaps(first) => tr!(
             "To replace it, run: wattle order change {0} --quantity {1}Wh --limit {2}",
-            first.order,
+            id,
             new.quantity.0,
             shown::price(new.limit)
-        )
-    } else {
-        let ids = Vec::from_iter(pairs.iter().map(|(old, _)| &*old.order));
-        tr!("To replace it, first run: wattle cancel {}", ids.join(" "))
+        ),
+        _ => tr!("To replace it, first run: wattle cancel {}", ids.join(" ")),
     };
-
-    let text = format!("{finding} {remedy}");
-    let is_repriced = |(old, new): &(&OpenOrder, &OrderItem)| {
-        old.quantity == new.quantity && old.limit != new.limit
-    };
-    Some(if pairs.iter().any(is_repriced) {
-        Doubt::blocking_doubt(DoubtCode::UnconfirmedOrder, text)
-    } else {
-        Doubt::question(DoubtCode::UnconfirmedOrder, text)
-    })
+    Some(Doubt::mistake(
+        DoubtCode::UnconfirmedOrder,
+        format!("{finding} {remedy}"),
+    ))
 }
 
-/// Doubts an offer that its point is unlikely to deliver.
+/// Doubts an offer that its point is unlikely to deliver. Last week's weather proves nothing, and a
+/// battery can be told to discharge, so those are only notes.
 fn shortfall_doubt(item: &OrderItem, trader: Trader<'_>, park: Park<'_>) -> Option<Doubt> {
     let (recent, contracts) = trader.output.filter(|_| item.side == Side::Sell)?;
     let at = item.interval;
@@ -149,10 +238,12 @@ fn shortfall_doubt(item: &OrderItem, trader: Trader<'_>, park: Park<'_>) -> Opti
         .points
         .iter()
         .find(|it| it.point.id == item.point)?;
+    let rating = energy_per_interval(known.point.generation_w);
     let alike = recent.iter().filter(|it| is_same_time(it.interval, at));
     let measured = alike.map(|it| WattHours(-it.net_import().0)).max();
-    let is_dark = measured.is_none() && Daylight::is_dark(at, trader.now.utc_offset_minutes);
-    let most = measured.unwrap_or(energy_per_interval(known.point.generation_w));
+    let is_dark = measured.is_none_or(|surplus| surplus <= WattHours::ZERO)
+        && Daylight::is_dark(at, trader.now.utc_offset_minutes);
+    let most = measured.unwrap_or(rating);
     let supplies = Vec::from_iter(contracts.iter().filter_map(|it| it.at(at)));
 
     let open = trader.funds.iter().flat_map(|it| it.0);
@@ -160,20 +251,23 @@ fn shortfall_doubt(item: &OrderItem, trader: Trader<'_>, park: Park<'_>) -> Opti
     let offered =
         WattHours(beside.fold(item.quantity.0, |sum, it| sum.saturating_add(it.quantity.0)));
 
-    let cause = if has_battery && measured.is_none_or(|it| it < offered) {
-        tr!(
+    let (kind, cause) = if has_battery && measured.is_none_or(|it| it < offered) {
+        let cause = tr!(
             "in the last week, this point did not deliver that much at that time, so its battery \
              must run under wattle agent run, or be set to discharge"
-        )
+        );
+        (DoubtKind::Note, cause)
     } else if is_dark {
-        tr!("the sun is down")
+        (DoubtKind::Mistake, tr!("the sun is down"))
+    } else if uncontracted(most, item.point, &supplies) < offered.min(most) {
+        let cause = tr!("a solar contract is served first, and may take this energy");
+        (DoubtKind::Mistake, cause)
     } else if most < offered {
-        tr!(
+        let cause = tr!(
             "in the last week, this point's surplus at that time was at most {}",
             shown::energy(most.max(WattHours::ZERO))
-        )
-    } else if uncontracted(most, item.point, &supplies) < offered {
-        tr!("a solar contract is served first, and may take this energy")
+        );
+        (DoubtKind::mistake_if(rating < offered), cause)
     } else {
         return None;
     };
@@ -182,7 +276,7 @@ fn shortfall_doubt(item: &OrderItem, trader: Trader<'_>, park: Park<'_>) -> Opti
         park.time(at),
         cause
     );
-    Some(Doubt::question(DoubtCode::OfferAboveSurplus, text))
+    Some(Doubt::new(kind, DoubtCode::OfferAboveSurplus, text))
 }
 
 /// The expected pool price, or the point's own alternative at the grid if that is better.
@@ -268,12 +362,45 @@ pub fn amend(changes: Vec<OrderChange>, trader: Trader<'_>, park: Park<'_>) -> P
     } else {
         check(&items, &replaced, trader, park)
     };
+    compare(&replaced, &items, &mut plan, park);
     plan.actions.push(Action::ChangeOrders(changes));
     plan
 }
 
+/// Shows how orders change, and doubts their limits unless those were confirmed when the orders
+/// were placed.
+fn compare(old: &[&OpenOrder], new: &[OrderItem], plan: &mut Plan, park: Park<'_>) {
+    let Some((first_old, first_new)) = old.first().zip(new.first()) else {
+        return;
+    };
+
+    let before: i128 = old.iter().map(|order| i128::from(order.quantity.0)).sum();
+    let after: i128 = new.iter().map(|order| i128::from(order.quantity.0)).sum();
+    let limits = [first_old.limit, first_new.limit].map(shown::unit_price);
+    let quantities = [before, after].map(shown::kwh);
+    for (label, [from, to]) in [
+        (tr!("Quantity, kWh"), quantities),
+        (tr!("Limit price"), limits),
+    ] {
+        if from != to {
+            plan.show(label, format!("{from} → {to}"));
+        }
+    }
+
+    let is_riskier = old.iter().zip(new).any(|(old, new)| match old.side {
+        Side::Buy => new.limit > old.limit,
+        Side::Sell => new.limit < old.limit,
+    });
+    let doubts = plan.limit_doubts(new.chunks(1), park);
+    if is_riskier {
+        plan.raise(doubts);
+    } else {
+        doubts.into_iter().for_each(|doubt| plan.note(doubt.text));
+    }
+}
+
 /// Each open order that is changed, with its new values.
-pub(crate) fn amended<'a>(
+fn amended<'a>(
     changes: &[OrderChange],
     open: &'a [OpenOrder],
 ) -> impl Iterator<Item = (&'a OpenOrder, OrderItem)> {
@@ -304,11 +431,12 @@ pub fn cancel_all(point: Option<PointId>, interval: Option<DeliveryInterval>) ->
 }
 
 /// Plans an all-or-none block order. Its limit is the least that the tenant receives, so one that
-/// only buys has a negative limit. `available` is the tenant's free collateral, if it is known.
+/// only buys has a negative limit.
 pub fn submit_block(
     point: PointId,
     legs: &[Leg],
-    (limit, available): (Money, Option<Money>),
+    limit: Money,
+    trader: Trader<'_>,
     park: Park<'_>,
 ) -> Result<Plan, Refusal> {
     let has_volume = legs.iter().any(|leg| leg.quantity.0 > 0);
@@ -327,7 +455,7 @@ pub fn submit_block(
     let rules = park.registry.rules.as_ref();
 
     let mut plan = Plan::of([block_placement(point, legs, limit)]);
-    plan.collateral = collateral;
+    let available = trader.funds.map(|(_, available)| available);
     plan.obstacle = match collateral.zip(available) {
         _ if rules.is_some_and(|it| !it.contains(&RuleSet::JointAuction)) => {
             Some(Rejection::NoJointAuction.into())
@@ -340,9 +468,11 @@ pub fn submit_block(
             ),
             remedy: Some(tr!("reduce the quantity, or top up your account")),
             rule: Some(Rejection::InsufficientCollateral),
+            missing: Vec::new(),
         }),
         _ => None,
     };
+    explain_funds(&mut plan, collateral, trader);
     Ok(plan)
 }
 
@@ -391,11 +521,28 @@ fn check(items: &[OrderItem], replaced: &[&OpenOrder], trader: Trader<'_>, park:
     let refused = possible
         .and_then(|()| trader.funds.map_or(Ok(()), fits))
         .err();
-    Plan {
+    let mut plan = Plan {
         obstacle: refused.map(refusal),
-        collateral: collateral(items, park)
-            .map(|(_, total)| Money(total.0.saturating_sub(released))),
         ..Plan::default()
+    };
+    let needed = collateral(items, park).map(|(_, total)| Money(total.0.saturating_sub(released)));
+    explain_funds(&mut plan, needed, trader);
+    plan
+}
+
+/// Explains a lack of funds with the figures of the trader's account.
+fn explain_funds(plan: &mut Plan, needed: Option<Money>, trader: Trader<'_>) {
+    if let Some(obstacle) = &mut plan.obstacle
+        && obstacle.rule == Some(Rejection::InsufficientCollateral)
+        && let Some(needed) = needed
+        && let Some(account) = (trader.account)()
+    {
+        obstacle.what = tr!(
+            "this order requires collateral of {0}. {1}",
+            shown::amount(needed),
+            account.funds_calculation()
+        );
+        obstacle.remedy = Some(account.funds_remedy(needed));
     }
 }
 
@@ -405,6 +552,7 @@ fn refusal(OrderRefusal { rule, told }: OrderRefusal) -> Refusal {
             what,
             remedy: Some(remedy),
             rule: Some(rule),
+            missing: Vec::new(),
         },
         None => rule.into(),
     }

@@ -79,7 +79,7 @@ impl PaymentRequest {
         plan.show(tr!("Date"), date);
         plan.show(tr!("Transaction or receipt number"), &self.reference);
         if !self.earlier_uses.is_empty() && !self.is_separate {
-            plan.doubts.push(Doubt::blocking_doubt(
+            plan.doubts.push(Doubt::missing(
                 DoubtCode::RepeatedReference,
                 self.repetition(),
             ));

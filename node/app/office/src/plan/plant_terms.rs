@@ -54,10 +54,8 @@ pub fn rating(point: &Point, watts: u32, reason: &str, park: Park<'_>) -> Result
             kw(watts),
             kw(connection_w)
         );
-        plan.doubts.push(Doubt::blocking_doubt(
-            DoubtCode::RatingAboveConnection,
-            text,
-        ));
+        plan.doubts
+            .push(Doubt::mistake(DoubtCode::RatingAboveConnection, text));
     }
     Ok(plan)
 }
@@ -179,6 +177,6 @@ fn above_export(point: PointId, units: u32, month: &Reconciliation) -> Option<Do
             shown::short_kwh(linked),
             shown::short_kwh(exported)
         );
-        Doubt::blocking_doubt(DoubtCode::UnitsAboveExport, text)
+        Doubt::mistake(DoubtCode::UnitsAboveExport, text)
     })
 }

@@ -163,7 +163,7 @@ pub fn name_bands(
                  (docs/guides/operator/tariffs.md)."
             );
             plan.doubts
-                .push(Doubt::question(DoubtCode::BandWithoutHours, text));
+                .push(Doubt::mistake(DoubtCode::BandWithoutHours, text));
         }
         _ => {}
     }
@@ -195,7 +195,7 @@ pub fn review_cost(cost: Money, size: i64) -> Option<Doubt> {
     let least = size.saturating_mul(10 * Money::FEN.0);
     (1..least)
         .contains(&cost.0)
-        .then(|| Doubt::blocking_doubt(DoubtCode::ImplausiblePrice, text))
+        .then(|| Doubt::mistake(DoubtCode::ImplausiblePrice, text))
 }
 
 /// Compares an uplift on the utility's price with the legal limit, both in basis points.
@@ -206,15 +206,12 @@ pub(crate) fn review_uplift(uplift: u32, limit: u32) -> Option<Doubt> {
         shown,
         allowed
     );
-    (uplift > limit).then(|| Doubt::blocking_doubt(DoubtCode::UpliftAboveLimit, text))
+    (uplift > limit).then(|| Doubt::mistake(DoubtCode::UpliftAboveLimit, text))
 }
 
 /// The doubt about the first price that looks mistyped.
 pub fn implausible(change: &PriceChange) -> Option<Doubt> {
-    Some(Doubt::blocking_doubt(
-        DoubtCode::ImplausiblePrice,
-        change.doubt()?,
-    ))
+    Some(Doubt::mistake(DoubtCode::ImplausiblePrice, change.doubt()?))
 }
 
 /// Finds swapped prices: the hours of the periods stay, but their order by price does not.
@@ -245,8 +242,9 @@ fn reordered(action: &Action, park: Park<'_>) -> Option<Doubt> {
     }
 
     let text = tr!("A cheaper period now costs as much as a more expensive one, or more.");
-    (!pairs.values().is_sorted_by(|a, b| a < b))
-        .then(|| Doubt::question(DoubtCode::PriceOrder, text))
+    let is_uniform = pairs.values().min() == pairs.values().max();
+    (!is_uniform && !pairs.values().is_sorted_by(|a, b| a < b))
+        .then(|| Doubt::mistake(DoubtCode::PriceOrder, text))
 }
 
 /// The first tariff's mean over a week.

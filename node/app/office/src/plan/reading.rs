@@ -175,7 +175,7 @@ pub(crate) fn opening_doubt(
              new, first enter its opening register in the tenant list.",
             usage.text()
         );
-        Doubt::question(DoubtCode::OpeningAtZero, text)
+        Doubt::mistake(DoubtCode::OpeningAtZero, text)
     })
 }
 
@@ -325,7 +325,7 @@ fn add_demand(
                     return Err(text.into());
                 }
                 plan.doubts
-                    .push(Doubt::question(DoubtCode::DemandNotEntered, text));
+                    .push(Doubt::mistake(DoubtCode::DemandNotEntered, text));
             }
         }
     }

@@ -131,7 +131,7 @@ impl Replacement {
                 self.overwritten.len()
             );
             plan.doubts
-                .push(Doubt::blocking_doubt(DoubtCode::ValuesDiffer, text));
+                .push(Doubt::mistake(DoubtCode::ValuesDiffer, text));
         }
         plan.preview.splice(
             ..0,

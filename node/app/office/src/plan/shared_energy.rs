@@ -126,7 +126,7 @@ pub fn set_rule(
     let unmeasured = unmeasured_losses(hand_reading_day(rule.from, park), registry);
     if let Some(text) = unmeasured.filter(|_| rule.shares_losses) {
         plan.doubts
-            .push(Doubt::question(DoubtCode::UnmeasuredLosses, text));
+            .push(Doubt::mistake(DoubtCode::UnmeasuredLosses, text));
     }
     Ok(plan)
 }

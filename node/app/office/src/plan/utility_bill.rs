@@ -15,7 +15,7 @@ use wattle_words::{moment::of_month, shown};
 use super::correction::{Correction, Input, LateBill};
 use super::pass_on::PassOn;
 use super::reading_rule::has_import_meter;
-use super::{Doubt, DoubtCode, Plan, utility_lines};
+use super::{Doubt, DoubtCode, DoubtKind, Plan, utility_lines};
 use crate::utility_bill::{items, unallocated};
 use crate::{Park, Records};
 
@@ -377,7 +377,7 @@ fn amount_doubt(charges: i128, (expected, has_demand): (i128, bool)) -> Option<D
             shown::money(charges),
             shown::money(expected)
         );
-        Doubt::blocking_doubt(DoubtCode::UtilityAmount, text)
+        Doubt::mistake(DoubtCode::UtilityAmount, text)
     })
 }
 
@@ -457,11 +457,11 @@ pub(crate) fn assess(
         let is_explained = day > 1
             && main[0].is_none()
             && billed.0.abs_diff(metered.0) <= explained.unsigned_abs();
-        assessed.doubts.push(if is_explained {
-            Doubt::question(DoubtCode::UtilityEnergy, text)
-        } else {
-            Doubt::blocking_doubt(DoubtCode::UtilityEnergy, text)
-        });
+        assessed.doubts.push(Doubt::new(
+            DoubtKind::mistake_if(!is_explained),
+            DoubtCode::UtilityEnergy,
+            text,
+        ));
     }
 
     let old = items(status, month);
@@ -486,7 +486,7 @@ pub(crate) fn assess(
         } else {
             assessed
                 .doubts
-                .push(Doubt::blocking_doubt(DoubtCode::UtilityPrice, average))
+                .push(Doubt::mistake(DoubtCode::UtilityPrice, average))
         }
     }
 

@@ -242,7 +242,7 @@ pub(super) fn doubts(
                 average
             )
         };
-        Doubt::blocking_doubt(DoubtCode::UtilityEnergy, text)
+        Doubt::mistake(DoubtCode::UtilityEnergy, text)
     });
 
     // A bill may print its bands with or without the added losses.
@@ -258,7 +258,7 @@ pub(super) fn doubts(
                 shown::short_kwh(total),
                 shown::short_kwh(imported)
             );
-            Doubt::blocking_doubt(DoubtCode::UtilityEnergy, text)
+            Doubt::mistake(DoubtCode::UtilityEnergy, text)
         });
 
     let price = lines.basic.filter(|it| it.price.0 > BASIC_PRICE_MAX);
@@ -267,7 +267,7 @@ pub(super) fn doubts(
             "a demand price of {} CNY/kW is implausibly high",
             shown::price(stated.price)
         );
-        Doubt::blocking_doubt(DoubtCode::UtilityPrice, text)
+        Doubt::mistake(DoubtCode::UtilityPrice, text)
     });
 
     [size, bands, price].into_iter().flatten()

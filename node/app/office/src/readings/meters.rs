@@ -3,6 +3,7 @@
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_files::Series;
+use wattle_files::{Flag, Zeros};
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
 use wattle_ordered::Map;
 
@@ -34,9 +35,66 @@ pub fn find(all: &[Series], mapping: &Mapping, registry: &Registry) -> Vec<Optio
     all.iter().map(find).collect()
 }
 
+/// What the registry shows about a file's series.
+#[derive(Debug)]
+pub struct Prepared {
+    /// The zeros that may be missing data.
+    pub zeros: Vec<Flag>,
+    /// A note on each series that was dropped.
+    pub notes: Vec<String>,
+    /// The inverters' series that were summed, each with its plant's meter.
+    pub inverters: Vec<(Series, MeterId)>,
+}
+
+/// Leaves one series for each meter that a file is about. Commands and pages start with this.
+pub fn prepare(
+    all: &mut Vec<Series>,
+    zeros: &Zeros,
+    mapping: &Mapping,
+    registry: &Registry,
+) -> Prepared {
+    let kinds = kinds(registry);
+    let meters = find(all, mapping, registry).into_iter();
+    let registered = Vec::from_iter(meters.map(|meter| kinds.get(&meter?).copied()));
+    let zeros = zeros.flags(all, &registered);
+
+    let mut notes = drop_idle_exports(all, mapping);
+    notes.extend(keep_generation(all, mapping, registry));
+    let inverters = sum_inverters(all, mapping, registry);
+    Prepared {
+        zeros,
+        notes,
+        inverters,
+    }
+}
+
+/// If the file is a portal's energy balance and `--meter` is a generation meter, keeps only the
+/// generation series. Returns a note on each series that it drops.
+fn keep_generation(all: &mut Vec<Series>, mapping: &Mapping, registry: &Registry) -> Vec<String> {
+    let mut meters = registry.meters.iter();
+    let Some(meter) = meters.find(|it| Some(it.id.0) == mapping.meter) else {
+        return Vec::new();
+    };
+    let is_plant = |it: &Series| it.kind == Some(MeterKind::Generation);
+    let plants = Vec::from_iter(all.iter().filter(|it| is_plant(it)));
+    if meter.kind != MeterKind::Generation || plants.len() != 1 {
+        return Vec::new();
+    }
+    let others = all.extract_if(.., |it| !is_plant(it));
+    others
+        .map(|other| {
+            tr!(
+                "{0}: ignored (meter {1} measures generation)",
+                other.shown_title(),
+                meter.id
+            )
+        })
+        .collect()
+}
+
 /// Adds up the inverters that the user mapped to one generation meter. The first series becomes the
 /// sum, and the others are returned with their meter.
-pub fn sum_inverters(
+fn sum_inverters(
     all: &mut Vec<Series>,
     mapping: &Mapping,
     registry: &Registry,
@@ -218,7 +276,7 @@ pub fn kinds(registry: &Registry) -> Map<MeterId, MeterKind> {
 
 /// Drops the reverse series of two-way meters that exported nothing, unless they are mapped.
 /// Returns a note on each.
-pub fn drop_idle_exports(all: &mut Vec<Series>, mapping: &Mapping) -> Vec<String> {
+fn drop_idle_exports(all: &mut Vec<Series>, mapping: &Mapping) -> Vec<String> {
     let is_idle = |series: &Series| {
         let is_forward = |other: &Series| other.kind != series.kind && other.is_same_meter(series);
         let readings = series.values.readings();

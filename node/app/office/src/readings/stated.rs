@@ -12,7 +12,7 @@ use super::Import;
 use crate::Records;
 use crate::plan::history::History;
 use crate::plan::reading_rule::recorded_at;
-use crate::plan::{Doubt, DoubtCode};
+use crate::plan::{Doubt, DoubtCode, DoubtKind};
 
 const DAY: u64 = DeliveryInterval::PER_DAY;
 /// A reading this many days before another may be the previous one of a monthly sheet.
@@ -126,11 +126,8 @@ impl Comparison<'_> {
             to.register,
             ratio_text(ratio)
         );
-        let doubt = if self.is_explained(read, from, to) {
-            Doubt::question(DoubtCode::StatedEnergy, text)
-        } else {
-            Doubt::blocking_doubt(DoubtCode::StatedEnergy, text)
-        };
+        let kind = DoubtKind::mistake_if(!self.is_explained(read, from, to));
+        let doubt = Doubt::new(kind, DoubtCode::StatedEnergy, text);
         Some(doubt.of_meter(self.import.meter))
     }
 

@@ -18,7 +18,7 @@ use wattle_state::State;
 use wattle_state::billing::{MonthDraft, Rehearsal};
 use wattle_state::ledger::Ledger;
 
-use super::{LedgerRecords, registry_of};
+use super::{LedgerRecords, LogInputs, registry_of};
 use crate::Park;
 use crate::plan::derive;
 use crate::review::{BillChange, Effect, Impact, ResultChange, Trial};
@@ -63,7 +63,7 @@ pub fn trial(
         {
             let registry = &registry_after(rehearsal.ledger(), &actions, park.registry);
             let after = Park { registry, ..park };
-            let records = LedgerRecords::new(rehearsal.ledger(), after);
+            let records = LedgerRecords::new(rehearsal.ledger(), after, LogInputs::none());
             derived = derive::due(after, &records);
         }
         derived.retain(|pending| {

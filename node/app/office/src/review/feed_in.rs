@@ -80,7 +80,7 @@ impl Examiner<'_> {
                     shown::price(own),
                     price.text(shown::unit_price)
                 );
-                self.raise([Doubt::question(DoubtCode::OwnFeedInOverridden, text)]);
+                self.raise([Doubt::mistake(DoubtCode::OwnFeedInOverridden, text)]);
             }
         }
 

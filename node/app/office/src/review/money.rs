@@ -22,7 +22,7 @@ use super::{ABSENT, Examiner, Impact};
 use crate::bank;
 use crate::plan::payment::TYPING_DELAY_DAYS;
 use crate::plan::utility_bill::{self, UtilityBillRequest};
-use crate::plan::{Doubt, DoubtCode, Refusal, note, payment_options};
+use crate::plan::{Doubt, DoubtCode, DoubtKind, Refusal, note, payment_options};
 
 /// A payment of this many times the debt and the last bill suggests a slipped decimal point.
 const ABOVE_DEBT_FACTOR: i128 = 10;
@@ -58,7 +58,7 @@ impl Examiner<'_> {
             date.filter(|it| self.park.today().since(*it) > AGE_DAYS_MAX && !is_kept)
         {
             let text = tr!("the value date {} is more than a year ago", date);
-            self.raise([Doubt::blocking_doubt(DoubtCode::OldPayment, text)]);
+            self.raise([Doubt::mistake(DoubtCode::OldPayment, text)]);
         }
 
         let Some(payer) = payer else {
@@ -369,9 +369,8 @@ impl Examiner<'_> {
                 shown::money(amount),
                 shown::money(owed)
             );
-            let mut doubt = Doubt::question(DoubtCode::PaymentAboveDebt, text);
-            doubt.is_probably_wrong = is_shifted || !payer.is_prepaid;
-            self.raise([doubt]);
+            let kind = DoubtKind::mistake_if(is_shifted || !payer.is_prepaid);
+            self.raise([Doubt::new(kind, DoubtCode::PaymentAboveDebt, text)]);
         } else if bank::is_well_above(amount, owed, payer)
             && !self.is_answered(DoubtCode::PaymentAboveDebt)
         {
@@ -380,7 +379,7 @@ impl Examiner<'_> {
             let due = owed + drafted.unwrap_or(0);
             if due > 0 && bank::is_well_above(amount, due, payer) {
                 let text = bank::above_due_text(amount, due);
-                self.raise([Doubt::question(DoubtCode::PaymentAboveDebt, text)]);
+                self.raise([Doubt::mistake(DoubtCode::PaymentAboveDebt, text)]);
             }
         }
     }
@@ -440,10 +439,9 @@ impl Examiner<'_> {
 
         // Separate transfers can share a number, and a correction of one leaves the other alone.
         if let Some(other) = similar().rfind(|it| it.reference != number) {
-            let mut doubt = Doubt::question(DoubtCode::SimilarPayment, describe(other));
-            doubt.is_probably_wrong =
-                dated.is_some() && !is_correction || transfer.amount >= TOP_UP_MAX;
-            self.raise([doubt]);
+            let is_top_up = (dated.is_none() || is_correction) && transfer.amount < TOP_UP_MAX;
+            let kind = DoubtKind::mistake_if(!is_top_up);
+            self.raise([Doubt::new(kind, DoubtCode::SimilarPayment, describe(other))]);
         }
         Ok(())
     }

@@ -92,7 +92,7 @@ impl Examiner<'_> {
             shown::price(price),
             tr!("Fixed price, CNY/kWh")
         );
-        Some(Doubt::blocking_doubt(DoubtCode::ImplausiblePrice, text))
+        Some(Doubt::mistake(DoubtCode::ImplausiblePrice, text))
     }
 
     /// Editions 7 and 8 change the drafts. The former also changes future bills, which none shows.
@@ -336,5 +336,5 @@ fn fee_doubt(point: PointId, old: Option<Money>, new: Money) -> Option<Doubt> {
         tr!("Monthly fee of {}, CNY", point_name(point))
     );
     (new > FEE_MAX || jumps && new > USUAL_FEE_MAX)
-        .then(|| Doubt::blocking_doubt(DoubtCode::ImplausiblePrice, text))
+        .then(|| Doubt::mistake(DoubtCode::ImplausiblePrice, text))
 }

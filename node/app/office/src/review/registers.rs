@@ -14,7 +14,7 @@ use wattle_words::shown;
 
 use super::statement::{Readings, Restart, Statement};
 use super::{ABSENT, Examiner, Impact};
-use crate::plan::history::{History, TYPED_WRONG_FACTOR, is_notable, total, wrong_factor};
+use crate::plan::history::{DOUBTFUL_FACTOR, History, meter_doubt, total, wrong_factor};
 use crate::plan::reading::opening_doubt;
 use crate::plan::reading_rule::{has_periodic_meters, lead, since_reading_day};
 use crate::plan::{Doubt, DoubtCode, Usage};
@@ -104,8 +104,7 @@ impl Examiner<'_> {
             }
             let mut reads = values.reads.values();
             let mismatch = reads.find_map(|read| check_bands(installed?, read).err());
-            let mismatch =
-                mismatch.map(|it| Doubt::blocking_doubt(DoubtCode::BandMismatch, it.what));
+            let mismatch = mismatch.map(|it| Doubt::mistake(DoubtCode::BandMismatch, it.what));
             self.raise(mismatch.map(|it| it.of_meter(*meter)));
 
             // The ledger explains an unknown meter, or a key that may not read it.
@@ -150,7 +149,7 @@ impl Examiner<'_> {
         let is_recorded =
             history.recorded(last.interval).map(|it| it.register) == Some(last.register);
         if let Some(previous) = history.before(last.interval).filter(|_| !is_recorded) {
-            self.compare(previous, read, &history, TYPED_WRONG_FACTOR, true);
+            self.compare(previous, read, &history, DOUBTFUL_FACTOR, true);
         }
         if let Some(ratio) = *ratio {
             self.ratio(*meter, at, history.ratio(last.interval), ratio, None);
@@ -297,8 +296,7 @@ impl Examiner<'_> {
         history.keep_tenancy(first, self.park);
         let doubt = history
             .previous(first.minus(1))
-            .and_then(|it| usage.daily_use_doubt(it, factor))
-            .filter(|it| is_notable(it, history.known.meter, self.park));
+            .and_then(|it| meter_doubt(history.known.meter, (usage, it), factor, self.park));
         self.raise_about(history.known.meter, first, doubt);
     }
 
@@ -331,7 +329,7 @@ impl Examiner<'_> {
         let (compared, factor) = if is_monthly {
             (
                 reads.iter().copied().filter(is_new).collect(),
-                TYPED_WRONG_FACTOR,
+                DOUBTFUL_FACTOR,
             )
         } else {
             (
@@ -382,8 +380,7 @@ impl Examiner<'_> {
         let longest = usage.with_lead(lead(history.known.meter, previous.interval, self.park));
         let doubt = usual
             .filter(|it| usage.daily_use_doubt(*it, factor).is_some())
-            .and_then(|it| longest.daily_use_doubt(it, factor))
-            .filter(|it| is_notable(it, history.known.meter, self.park));
+            .and_then(|it| meter_doubt(history.known.meter, (longest, it), factor, self.park));
         self.raise_about(history.known.meter, read.interval, doubt);
 
         if !is_single {
@@ -429,7 +426,7 @@ impl Examiner<'_> {
         self.raise_about(
             meter,
             start.next(),
-            text.map(|it| Doubt::question(DoubtCode::MoveOutUnread, it)),
+            text.map(|it| Doubt::mistake(DoubtCode::MoveOutUnread, it)),
         );
     }
 
@@ -440,12 +437,12 @@ impl Examiner<'_> {
             .is_some_and(|it| it.setup(read.interval).periodic);
 
         let doubt = match (previous.bands, read.bands) {
-            (Some(_), None) if is_hand_read => Doubt::question(
+            (Some(_), None) if is_hand_read => Doubt::mistake(
                 DoubtCode::BandsMissing,
                 tr!("Without time-of-use registers, the split between prices is estimated."),
             ),
             (Some(old), Some(new)) if old.iter().zip(new).any(|(old, new)| new < *old) => {
-                Doubt::question(
+                Doubt::mistake(
                     DoubtCode::BandDecrease,
                     tr!("A time-of-use register is below its previous reading."),
                 )
@@ -466,7 +463,7 @@ impl Examiner<'_> {
                      the meter's hours.",
                     bands::name(band)
                 );
-                Doubt::question(DoubtCode::BandWithoutHours, text)
+                Doubt::mistake(DoubtCode::BandWithoutHours, text)
             }
             _ => return,
         };
@@ -524,11 +521,11 @@ impl Examiner<'_> {
             &new_text,
         );
         let (over, under) = cross_products(new, old);
-        let is_probably_wrong = load.is_some_and(|(old, new)| {
+        let leaves_usual_load = load.is_some_and(|(old, new)| {
             USUAL_LOAD.contains(&old) && !(IDLE_LOAD..USUAL_LOAD.end).contains(&new)
         });
         // A ratio that was left out is registered as 1.
-        let was_omitted = old.numerator == old.denominator && !is_probably_wrong;
+        let was_omitted = old.numerator == old.denominator && !leaves_usual_load;
         if over.max(under) >= over.min(under) * RATIO_FACTOR && !was_omitted {
             let text = tr!(
                 "The ratio changes from {0} to {1}, and the billed energy changes with it. Check \
@@ -536,8 +533,7 @@ impl Examiner<'_> {
                 old_text,
                 new_text
             );
-            let mut doubt = Doubt::question(DoubtCode::RatioJump, text);
-            doubt.is_probably_wrong = is_probably_wrong;
+            let doubt = Doubt::mistake(DoubtCode::RatioJump, text);
             self.raise_about(meter, from, Some(doubt));
         }
     }

@@ -3,7 +3,7 @@
 
 use wattle_formats::bill::Note;
 use wattle_formats::billing::{Party, UtilityBill};
-use wattle_formats::event::{Action, OrderChange, OrderItem, Reading, ScheduleEntry};
+use wattle_formats::event::{Action, OrderItem, Reading, ScheduleEntry};
 use wattle_formats::lease::Lease;
 use wattle_formats::metering::{Amendment, MeterSetup, MeterValues};
 use wattle_formats::record::Contact;
@@ -55,8 +55,15 @@ pub(super) enum Statement {
     Edition(u32),
     /// The start of a rule for hand-read meters.
     ReadingRule(DeliveryInterval),
+    Trade(TradeTerms),
+}
+
+/// A value that a tenant states.
+#[derive(Debug)]
+pub(super) enum TradeTerms {
     Orders(Vec<OrderItem>),
-    OrderChanges(Vec<OrderChange>),
+    /// The planner compares them with the open orders.
+    OrderChanges,
     Block(PointId, Vec<Leg>, Money),
     /// The lowest selling price and the highest buying price.
     PoolLimits(PointId, Price, Option<Price>),
@@ -191,22 +198,24 @@ pub(super) fn statements(action: &Action) -> Vec<Statement> {
             return actions.flat_map(|it| statements(&it)).collect();
         }
 
-        PlaceOrders(items) => Statement::Orders(items),
+        PlaceOrders(items) => Statement::Trade(TradeTerms::Orders(items)),
         PlaceOrdersWith(items) | PlaceImmediate(items) => {
-            Statement::Orders(items.iter().map(|it| it.order).collect())
+            Statement::Trade(TradeTerms::Orders(items.iter().map(|it| it.order).collect()))
         }
-        ChangeOrders(changes) => Statement::OrderChanges(changes),
-        PlaceBundle { point, legs, limit } => Statement::Block(point, legs, limit),
+        ChangeOrders(_) => Statement::Trade(TradeTerms::OrderChanges),
+        PlaceBundle { point, legs, limit } => {
+            Statement::Trade(TradeTerms::Block(point, legs, limit))
+        }
         SetStandingInstruction { point, enrolled, ask_limit, bid_limit } if enrolled => {
-            Statement::PoolLimits(point, ask_limit, bid_limit)
+            Statement::Trade(TradeTerms::PoolLimits(point, ask_limit, bid_limit))
         }
         SetSchedule { point, entries } => {
             let limits = |it: &ScheduleEntry| {
-                Statement::PoolLimits(point, it.ask_limit, it.bid_limit)
+                Statement::Trade(TradeTerms::PoolLimits(point, it.ask_limit, it.bid_limit))
             };
             return entries.iter().filter(|it| it.enrolled).map(limits).collect();
         }
-        OfferSupply(offer) => Statement::Contract(offer.price),
+        OfferSupply(offer) => Statement::Trade(TradeTerms::Contract(offer.price)),
 
         // Keys and nodes.
         RegisterParticipant(_) | AddKey { .. } | RotateKey { .. } | RevokeKey { .. }

@@ -35,7 +35,7 @@ impl Examiner<'_> {
                 name,
                 old.bank_account
             );
-            self.raise([Doubt::blocking_doubt(DoubtCode::EarlierBankAccount, text)]);
+            self.raise([Doubt::mistake(DoubtCode::EarlierBankAccount, text)]);
         }
     }
 

@@ -2,7 +2,7 @@
 
 use crate::plan::demand::DemandEntry;
 use crate::plan::{self, Doubt, DoubtCode, Plan, Usage};
-use crate::readings::meters::{inverter_note, sum_inverters};
+use crate::readings::meters::{Prepared, inverter_note, prepare};
 use tr::tr;
 use wattle_client::api::MeterRegisters;
 use wattle_files::{ReadOptions, Series, Values};
@@ -17,8 +17,9 @@ use super::{Parsed, SKIP, options};
 use crate::entry::rejected;
 use crate::entry::task::sheet_request;
 use crate::plan::replacement::{self, Difference, Replacement};
-use crate::readings::meters::{Claims, Mapping, check_identity, drop_idle_exports, find};
+use crate::readings::meters::{Claims, Mapping, check_identity, find};
 use crate::readings::{self, Cause, Counts, Import, Problem, demand};
+use crate::review::{Confirmed, unconfirmed};
 use crate::{Fields, Park, Period, Records, review};
 
 /// Room for an event's header and signature.
@@ -41,7 +42,7 @@ pub struct Row {
     pub energy: Option<i128>,
     /// The energy of the month or reading period before it.
     pub previous: Option<Usage>,
-    /// Possible mistakes, which the field `checked:TITLE` overrides.
+    /// Its doubts. The field `checked:TITLE` has the codes that the user has confirmed.
     pub doubts: Vec<Doubt>,
     /// How its values compare with the ledger.
     pub counts: Counts,
@@ -80,9 +81,13 @@ pub fn preview(
         saved: saved.collect(),
         ..Mapping::default()
     };
-    file.how
-        .extend(drop_idle_exports(&mut file.series, &mapping));
-    let inverters = sum_inverters(&mut file.series, &mapping, park.registry);
+    let Prepared {
+        zeros,
+        notes,
+        inverters,
+    } = prepare(&mut file.series, &file.zeros, &mapping, park.registry);
+    file.warnings.extend(zeros.iter().map(Question::from));
+    file.how.extend(notes);
     let options = &options::parse(fields).unwrap_or_default();
     let mut planner = Planner {
         fields,
@@ -229,8 +234,8 @@ impl Planner<'_> {
         if series.totals.is_some() || states_opening {
             row.doubts.retain(|it| it.code != DoubtCode::OpeningAtZero);
         }
-        let is_checked = self.fields.get(&format!("checked:{}", row.title)).is_some();
-        match row.doubts.first().filter(|_| !is_checked) {
+        let confirmed = Confirmed::in_field(self.fields.get(&format!("checked:{}", row.title)));
+        match unconfirmed(&row.doubts, confirmed).first() {
             Some(doubt) => Err(Question::of(&doubt.text)),
             None => Ok(()),
         }

@@ -10,6 +10,7 @@ use wattle_formats::registration::{MeterId, MeterKind, Ratio};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 use wattle_office::Records as _;
+use wattle_office::plan::DoubtKind;
 use wattle_office::plan::adoption::{self, Answers, LastRegister, Opening, Subject};
 use wattle_office::plan::{DoubtCode, Refusal};
 use wattle_office::review::Reviewed;
@@ -95,7 +96,8 @@ fn review(
     answers: &Answers,
 ) -> Result<Reviewed, Refusal> {
     let plan = office.at_counter(|park, records| adoption::plan(offers, answers, park, records));
-    Ok(office.desk().review(plan?))
+    let desk = office.desk();
+    wattle_office::review::review(plan?, desk.park(), &desk.records())
 }
 
 /// Signs an adoption, checks that its repetition does nothing, and returns its doubts' texts.
@@ -381,7 +383,11 @@ fn with_roof() -> (Office, [GatewayMeter; 2], Answers) {
 fn unknown_opening_starts_all_meters_of_its_point_together() {
     let (mut office, offers, answers) = with_roof();
     let alone = review(&office, &offers[1..], &answers).unwrap();
-    assert!(alone.doubts()[0].is_probably_wrong, "{:?}", alone.doubts());
+    assert!(
+        alone.doubts()[0].kind == DoubtKind::Mistake,
+        "{:?}",
+        alone.doubts()
+    );
 
     let said = adopt(&mut office, &offers, &answers);
     assert!(
@@ -398,13 +404,14 @@ fn plants_own_meter_and_a_device_under_two_ids_stop_a_script() {
     answers
         .openings
         .insert(ROOF, Opening::Stated(WattHours(700_000)));
+    answers.ratios.insert(ROOF, Ratio::ONE);
     let codes = |kind, register| {
         let plain = GatewayMeter::new(ROOF, kind, roof.key, register, roof.read_ms);
         let reviewed = review(&office, &[load, plain], &answers).unwrap();
         let stops = reviewed
             .doubts()
             .iter()
-            .filter(|doubt| doubt.is_probably_wrong);
+            .filter(|doubt| doubt.kind == DoubtKind::Mistake);
         Vec::from_iter(stops.map(|doubt| doubt.code))
     };
 
@@ -415,7 +422,7 @@ fn plants_own_meter_and_a_device_under_two_ids_stop_a_script() {
 }
 
 /// An adoption that raises a doubt, or a similar one that does not.
-pub(crate) fn doubtful(code: DoubtCode, is_wrong: bool) -> Reviewed {
+pub(crate) fn doubtful(code: DoubtCode, is_wrong: bool) -> Result<Reviewed, Refusal> {
     let time = if is_wrong {
         "2026-11-30T12:30"
     } else {
@@ -433,7 +440,7 @@ pub(crate) fn doubtful(code: DoubtCode, is_wrong: bool) -> Reviewed {
                     .openings
                     .insert(ROOF, Opening::Stated(WattHours(612_000_000)));
             }
-            return review(&office, &offers[1..], &answers).unwrap();
+            return review(&office, &offers[1..], &answers);
         }
         DoubtCode::RatioMissing => {
             let connection = if is_wrong { "200kW" } else { "60kW" };
@@ -446,5 +453,5 @@ pub(crate) fn doubtful(code: DoubtCode, is_wrong: bool) -> Reviewed {
         _ => (running(), first.offer(SECOND_KEY, time)),
     };
     office.advance(time);
-    review(&office, &[offer], &answers).unwrap()
+    review(&office, &[offer], &answers)
 }

@@ -6,6 +6,7 @@ use wattle_formats::event::Action;
 use wattle_formats::record::Record;
 use wattle_office::entry::task;
 use wattle_office::plan::DoubtCode;
+use wattle_office::plan::DoubtKind;
 use wattle_office::upload::{Kind, Parsed};
 
 use super::bills::time_of_use;
@@ -13,13 +14,12 @@ use super::office::{MILL, Office, SHOP, accepted, at, uniform, uploaded};
 
 const UTILITY_BILL: &str = "imported=33000&amount=25000";
 
-/// Each doubt about November, and whether it stops a script.
+/// Each doubt about November, and whether it stops the approval.
 fn verdict(office: &Office) -> Vec<(DoubtCode, bool)> {
-    let reviewed = office.desk().approval("2026-11");
-    reviewed
-        .doubts()
+    let desk = office.desk();
+    desk.doubts(desk.plan_approval("2026-11").0)
         .iter()
-        .map(|it| (it.code, it.is_probably_wrong))
+        .map(|it| (it.code, it.kind != DoubtKind::Note))
         .collect()
 }
 

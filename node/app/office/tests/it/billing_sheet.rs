@@ -48,9 +48,8 @@ pub(crate) struct Uploaded {
     /// The steps that waited for the terminal.
     requests: usize,
     amounts: Option<SheetAmounts>,
-    /// Whether it is imported as a script does, which is warned of guesses instead of being asked.
-    is_scripted: bool,
-    guesses: Vec<String>,
+    /// What a command says about the unclear rows and columns.
+    missing_facts: Vec<String>,
     /// The form that each row offers for its meter's replacement.
     replacements: Vec<Fields>,
 }
@@ -58,15 +57,10 @@ pub(crate) struct Uploaded {
 impl Office {
     /// Uploads a sheet with some answers, confirms every doubt, and leaves open rows for later.
     pub(crate) fn upload_sheet(&mut self, file: &str, answers: &[&str]) -> Uploaded {
-        self.import_sheet(file.as_bytes(), answers, false)
+        self.import_sheet(file.as_bytes(), answers)
     }
 
-    pub(crate) fn import_sheet(
-        &mut self,
-        file: &[u8],
-        answers: &[&str],
-        is_scripted: bool,
-    ) -> Uploaded {
+    pub(crate) fn import_sheet(&mut self, file: &[u8], answers: &[&str]) -> Uploaded {
         let fields = answers
             .iter()
             .zip(0..)
@@ -75,10 +69,7 @@ impl Office {
             });
         let request = format!("{}\n", fields.address("").trim_start_matches('?'));
         let upload = Upload::of_sheet(&[request.as_bytes(), file].concat());
-        let mut result = Uploaded {
-            is_scripted,
-            ..Uploaded::default()
-        };
+        let mut result = Uploaded::default();
         if let Some(stop) = upload.file.stop {
             result.raised.push(stop.text);
             return result;
@@ -100,8 +91,7 @@ impl Office {
         let desk = self.desk();
         let park = desk.park();
         let conversion = match Conversion::of(sheet, park, &desk.records()) {
-            Ok(conversion) if result.is_scripted => conversion,
-            Ok(conversion) => conversion.awaiting_answers(),
+            Ok(conversion) => conversion,
             Err(refusal) => {
                 result.raised.push(refusal.what);
                 return false;
@@ -109,7 +99,7 @@ impl Office {
         };
         let records = || {
             let mut records = desk.records();
-            records.omits_effect = true;
+            records.log.omits_effect = true;
             records
         };
         let check = &mut |list: &Fields| {
@@ -134,9 +124,12 @@ impl Office {
             .raised
             .extend(reviewed.doubts().iter().map(|it| it.text.clone()));
         result.raised.extend(step.problem.clone());
-        result
-            .guesses
-            .extend(conversion.guesses().into_iter().map(|doubt| doubt.text));
+        result.missing_facts.extend(
+            conversion
+                .missing_facts()
+                .into_iter()
+                .map(|doubt| doubt.text),
+        );
         result.replacements =
             Vec::from_iter(rows.clone().filter_map(|row| row.replacement.clone()));
         result.notes.extend(
@@ -180,8 +173,8 @@ impl Office {
     }
 }
 
-/// What a script is warned of, given the heading of a last column and the second row's tenant.
-pub(crate) fn guesses(heading: &str, tenant: &str) -> wattle_office::review::Reviewed {
+/// The missing facts, given the heading of a last column and the second row's tenant.
+pub(crate) fn missing_facts(heading: &str, tenant: &str) -> Vec<wattle_office::plan::Doubt> {
     let file = format!(
         "房号,租户,表号,上期读数,本期读数,电费,{heading}\n\
          A101,铸件厂,K1,0,1000,800,35\nA102,{tenant},K2,0,300,240,20\n"
@@ -190,10 +183,7 @@ pub(crate) fn guesses(heading: &str, tenant: &str) -> wattle_office::review::Rev
     let office = park();
     let desk = office.desk();
     let conversion = Conversion::of(&sheet, desk.park(), &desk.records()).unwrap();
-
-    let mut plan = wattle_office::plan::Plan::default();
-    plan.doubts = conversion.guesses();
-    desk.review(plan)
+    conversion.missing_facts()
 }
 
 /// The bills of a sheet that needs no attention.

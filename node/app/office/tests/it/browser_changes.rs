@@ -47,7 +47,7 @@ pub(crate) fn refund(office: &mut Office) -> Reviewed {
     let statement = report(office, Some(MILL));
     let desk = office.desk();
     let mut records = desk.records();
-    records.statement = Some(&statement);
+    records.log.statement = Some(&statement);
     let plan = Plan::of([payout::action(MILL, yuan("20000"), "R1".to_owned())]);
     review(plan, desk.park(), &records).unwrap()
 }

@@ -6,6 +6,7 @@ use wattle_formats::event::Action;
 use wattle_formats::metering::{Amendment, BandWindow, MeterSetup};
 use wattle_formats::registration::MeterKind;
 use wattle_market::grid_bill::GridTerms;
+use wattle_office::entry::CheckedForm;
 
 use wattle_market::point::PointId;
 use wattle_market::tariff::{Band, BandPrice, BandRange, Tariff, TariffId};
@@ -13,11 +14,11 @@ use wattle_market::units::WattHours;
 use wattle_office::plan::correction::{Correction, Input};
 use wattle_office::plan::prices::Prices;
 use wattle_office::plan::reading::{self, ReadingRequest};
-use wattle_office::plan::{DoubtCode, Plan, adoption, demand};
+use wattle_office::plan::{Doubt, DoubtCode, DoubtKind, Plan, adoption, demand};
 use wattle_office::review::Reviewed;
 use wattle_office::values::ratio;
 
-use super::billing_sheet::guesses;
+use super::billing_sheet::missing_facts;
 use super::mistakes::check;
 use super::office::{MILL_METER, Office, SHOP_METER, accepted, at, month, price};
 
@@ -100,7 +101,8 @@ fn note(kind: &str, amount: &str) -> String {
     format!("form=note&participant=1&month=2026-10&kind={kind}&amount={amount}&reason=agreed")
 }
 
-/// The review of the wrong value or of its near miss. `None` if `mistakes.rs` has the doubt.
+/// The review of the wrong value or of its near miss. `None` if `mistakes.rs` or
+/// [`fact_case`] has the doubt.
 fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
     use DoubtCode::*;
     let pick = |wrong: &'static str, right: &'static str| if is_wrong { wrong } else { right };
@@ -119,12 +121,12 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
         | BidTooHigh | OfferTooLow | RatioJump | PoolLimitTooHigh => return None,
         UnstatedPrices => super::price_basis::contract_in(pick("shaanxi", "shanghai")),
         MisplacedEnergy => super::utility_bill::bands::with_deep_valley(is_wrong),
-        RatioMissing | MeterRestart | GatewayActive | PartialOpening => {
-            super::adoption::doubtful(code, is_wrong)
+        RatioMissing | RowPayer | ColumnRole | RepeatedReference | AverageNotPriced
+        | OpeningAtZero => return None,
+        MeterRestart | GatewayActive | PartialOpening => {
+            super::adoption::doubtful(code, is_wrong).unwrap()
         }
         UnmeasuredLosses => super::billing_sheet::surroundings::sharing_losses(pick("20", "28")),
-        RowPayer => guesses("水费", pick("", "面馆")),
-        ColumnRole => guesses(pick("电力管理费", "水费"), "面馆"),
         AssumedCapacity => super::utility_bill::capacity_for_ratings(pick("", "100kW")),
         FeedInPrice => super::hand_read::approval_with_exports(pick("2000", "3200")),
         UnitsAboveExport => super::solar::link_for_sale(number(9, 3) as u32),
@@ -190,13 +192,6 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
                 &format!("amount=5000&date={date}&reference=R-2"),
             )
         }
-        RepeatedReference => paid(
-            &mut office,
-            &format!(
-                "amount=700&date=2026-11-11&reference={}",
-                pick("R-1", "R-11")
-            ),
-        ),
         UtilityEnergy => {
             let query = pick("imported=43000&amount=33000", "imported=33100&amount=25000");
             office.desk().utility_bill("2026-11", query)
@@ -265,13 +260,6 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
             office.enter_utility_bill("2026-11", pick("imported=33000&amount=52000", UTILITY_BILL));
             office.desk().approval("2026-11")
         }
-        AverageNotPriced => {
-            office.enter("form=lease&point=2&month=2026-11&average-uplift=4&reason=lease");
-            if !is_wrong {
-                office.enter_utility_bill("2026-11", UTILITY_BILL);
-            }
-            office.desk().approval("2026-11")
-        }
         UnsignedChange => {
             let mut form = office.desk().form(&format!(
                 "form=lease&point=2&month={}&fixed-price=1.10",
@@ -328,14 +316,6 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
             ));
             shop_reading(&office, "2026-12-01", (6_100, None))
         }
-        OpeningAtZero => {
-            let list = format!(
-                "participant,building,connection,meter,register,mode,profile\n\
-                 cafe,3,50kW,load,{},periodic,flat\n",
-                pick("", "0")
-            );
-            accepted(office.desk().list(&list, ""))
-        }
         ValuesDiffer => {
             let list = format!(
                 "participant,building,meter,asset,ratio,address\nmill,1,load,MILL,{},Hall 1\n",
@@ -379,6 +359,76 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
     })
 }
 
+/// A form's doubts, or else the missing facts for which it is refused.
+fn form_doubts(checked: CheckedForm) -> Vec<Doubt> {
+    match checked.form.review {
+        Some(Ok(review)) => review.doubts,
+        _ => checked.form.missing,
+    }
+}
+
+/// The doubts about an input that lacks a fact, or that states it.
+fn fact_case(code: DoubtCode, is_missing: bool) -> Vec<Doubt> {
+    use DoubtCode::*;
+    let pick =
+        |missing: &'static str, stated: &'static str| if is_missing { missing } else { stated };
+    let mut office = Office::new();
+
+    match code {
+        RatioMissing => super::adoption::doubtful(code, is_missing)
+            .map_or_else(|refusal| refusal.missing, |it| it.doubts().to_vec()),
+        RowPayer => missing_facts("水费", pick("", "面馆")),
+        ColumnRole => missing_facts(pick("电力管理费", "水费"), "面馆"),
+        RepeatedReference => {
+            let first = "participant=1&amount=5000&date=2026-11-10&reference=R-1";
+            office.sign(&office.desk().payment(first));
+            let again = pick("", "&again=on");
+            let second = format!("participant=1&amount=700&date=2026-11-11&reference=R-1{again}");
+            form_doubts(office.desk().payment_form(&second))
+        }
+        AverageNotPriced => {
+            office.enter("form=lease&point=2&month=2026-11&average-uplift=4&reason=lease");
+            if !is_missing {
+                office.enter_utility_bill("2026-11", UTILITY_BILL);
+            }
+            let desk = office.desk();
+            desk.doubts(desk.plan_approval("2026-11").0)
+        }
+        OpeningAtZero => {
+            let list = format!(
+                "participant,building,connection,meter,register,mode,profile\n\
+                 cafe,3,50kW,load,{},periodic,flat\n",
+                pick("", "0")
+            );
+            form_doubts(office.desk().list(&list, ""))
+        }
+        _ => unreachable!("{code:?} is about a mistake"),
+    }
+}
+
+#[test]
+fn input_is_refused_until_its_missing_fact_is_stated() {
+    use DoubtCode::*;
+    for code in [
+        RatioMissing,
+        RowPayer,
+        ColumnRole,
+        RepeatedReference,
+        AverageNotPriced,
+        OpeningAtZero,
+    ] {
+        let kind = |is_missing| {
+            let doubts = fact_case(code, is_missing);
+            doubts.iter().find(|it| it.code == code).map(|it| it.kind)
+        };
+        assert_eq!(
+            [kind(true), kind(false)],
+            [Some(DoubtKind::Missing), None],
+            "{code:?}"
+        );
+    }
+}
+
 #[test]
 fn every_review_warning_is_raised_by_a_mistake_but_not_by_similar_valid_input() {
     for &code in DoubtCode::VARIANTS {
@@ -386,6 +436,22 @@ fn every_review_warning_is_raised_by_a_mistake_but_not_by_similar_valid_input() 
             Vec::from_iter(case(code, is_wrong))
         });
     }
+}
+
+#[test]
+fn one_price_for_all_hours_is_not_taken_for_swapped_prices() {
+    let mut office = Office::new();
+    let table = wattle_defaults::published::tariffs()[0].prices.clone();
+    let published = Prices::CalendarTariff(TariffId(1), table);
+    office.submit(published.action(at("2027-01-01")));
+    let uniform = Prices::Tariff(TariffId(1), Tariff::uniform(price("0.80")));
+    assert_eq!(
+        office
+            .desk()
+            .action(uniform.action(at("2027-02-01")))
+            .doubts(),
+        []
+    );
 }
 
 #[test]

@@ -6,6 +6,7 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Ratio};
 use wattle_market::calendar::DayKind;
 use wattle_market::units::WattHours;
+use wattle_office::plan::DoubtKind;
 use wattle_office::plan::adoption::{self, Opening};
 use wattle_office::plan::tenants::{self, ReadMode};
 use wattle_office::plan::{Doubt, DoubtCode, Plan, Refusal};
@@ -31,8 +32,14 @@ pub(crate) fn adopt(
         WattHours(kwh * 1_000),
         at("2026-12-02").start(),
     );
-    office
-        .at_counter(|park, records| adoption::plan(&[offered], &Default::default(), park, records))
+    office.at_counter(|park, records| {
+        let mut answers = adoption::Answers::default();
+        let listed = park
+            .installed(meter)
+            .map(|installed| installed.ratio(park.now));
+        answers.ratios.extend(listed.map(|ratio| (meter, ratio)));
+        adoption::plan(&[offered], &answers, park, records)
+    })
 }
 
 fn fen(office: &Office, tenant: ParticipantId, month: &str) -> i64 {
@@ -46,8 +53,7 @@ fn adopted_meter_bills_each_kwh_once() {
     for mut office in [Office::before_readings(), Office::new()] {
         let plan = adopt(&office, SHOP_METER, MeterKind::Load, 6_200).unwrap();
         let reviewed = office.desk().review(plan);
-        let codes = Vec::from_iter(reviewed.doubts().iter().map(|doubt| doubt.code));
-        assert_eq!(codes, [DoubtCode::RatioMissing]);
+        assert_eq!(reviewed.doubts(), []);
         office.sign(&reviewed);
         assert_eq!(
             adopt(&office, SHOP_METER, MeterKind::Load, 6_200)
@@ -162,17 +168,22 @@ fn blank_opening_register_stops_the_adoption_and_then_the_approval_until_it_is_s
     let (mut office, meters) = warehouse();
     let plan = office
         .at_counter(|park, records| adoption::plan(&meters, &Default::default(), park, records));
-    let reviewed = office.desk().review(plan.unwrap());
-    let [_ratio, doubt] = reviewed.doubts() else {
-        panic!("{:?}", reviewed.doubts());
+    let plan = plan.unwrap();
+    let doubts = office.desk().doubts(plan.clone());
+    let [_ratio, doubt] = &doubts[..] else {
+        panic!("{doubts:?}");
     };
-    assert!(doubt.is_probably_wrong && doubt.code == DoubtCode::OpeningAtZero);
+    assert!(doubt.kind == DoubtKind::Missing && doubt.code == DoubtCode::OpeningAtZero);
 
-    office.sign(&reviewed);
+    // Earlier versions signed this once it was confirmed.
+    plan.actions
+        .into_iter()
+        .for_each(|action| _ = office.submit(action));
     report_december(&mut office);
     assert!(office.approval_stops().contains(&FROM_ZERO.to_owned()));
     let doubts = office.approval_doubts();
-    let stops = |doubt: &Doubt| doubt.code == DoubtCode::OpeningAtZero && doubt.is_probably_wrong;
+    let stops =
+        |doubt: &Doubt| doubt.code == DoubtCode::OpeningAtZero && doubt.kind == DoubtKind::Mistake;
     assert!(doubts.iter().any(stops), "{doubts:?}");
 
     // Both remedies work.

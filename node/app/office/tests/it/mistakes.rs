@@ -2,6 +2,7 @@
 
 use wattle_formats::event::{Action, OrderItem, OrderWithMinimum, Reading, ScheduleEntry};
 use wattle_formats::metering::{BillingRead, Revision};
+use wattle_office::plan::DoubtKind;
 
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::joint::Leg;
@@ -239,13 +240,13 @@ fn payment_well_above_the_debt_and_the_draft_raises_a_warning() {
 }
 
 #[test]
-fn only_a_payment_of_ten_times_the_debt_stops_a_script() {
-    for (amount, stops) in [("24800", true), ("20000", false)] {
+fn typed_payment_stops_only_if_it_is_well_above_the_debt() {
+    for (amount, stops) in [("24800", true), ("20000", true), ("2480", false)] {
         for reviewed in payments(amount, "2026-12-01") {
             let is_stopped = reviewed
                 .doubts()
                 .iter()
-                .any(|doubt| doubt.is_probably_wrong);
+                .any(|doubt| doubt.kind == DoubtKind::Mistake);
             assert_eq!(is_stopped, stops, "{amount}");
         }
     }

@@ -29,15 +29,17 @@ use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price};
 use wattle_office::checklist::Month;
 use wattle_office::entry::{self, CheckedForm, task};
+use wattle_office::plan::Doubt;
+use wattle_office::plan::DoubtKind;
 use wattle_office::plan::correction::{Archive, Correction, EarlierCorrections, Pricing, in_force};
-use wattle_office::plan::documents::BillSource;
 use wattle_office::plan::prices::Prices;
 use wattle_office::plan::{
     DoubtCode, Plan, Refusal, approval, derive, note, shared_energy, tenants,
 };
 use wattle_office::records::{
-    ChangeLog, LedgerRecords, Notices, reconcile_drafts, registry_of, status_of,
+    ChangeLog, LedgerRecords, LogInputs, Notices, reconcile_drafts, registry_of, status_of,
 };
+use wattle_office::review::Confirmed;
 use wattle_office::review::{Reviewed, review};
 use wattle_office::upload::{Kind, Parsed, readings};
 use wattle_office::{Fields, Park, Records};
@@ -268,7 +270,10 @@ impl Office {
             registry,
             now,
         };
-        work(park, &mut LedgerRecords::new(ledger, park))
+        work(
+            park,
+            &mut LedgerRecords::new(ledger, park, LogInputs::none()),
+        )
     }
 
     fn registry(&self) -> Registry {
@@ -358,7 +363,11 @@ impl Office {
         };
         let unsigned = approval::Unsigned::new(&[], &[]);
         let all = self.at_counter(|park, _| approval::problems(draft, review, unsigned, park));
-        Vec::from_iter(all.into_iter().filter(|it| it.stops).map(|it| it.key))
+        Vec::from_iter(
+            all.into_iter()
+                .filter(|it| it.kind != DoubtKind::Note)
+                .map(|it| it.key),
+        )
     }
 
     /// Signs a plan, and countersigns its notes.
@@ -491,11 +500,19 @@ pub(crate) fn plan_with_answers(
         None,
     );
     assert!(parsed.stop.is_none(), "{:?}", parsed.stop);
-    let confirmed = parsed
+    let mut fields = Fields::default();
+    for (series, name) in parsed
         .series
         .iter()
-        .flat_map(|it| answers.iter().map(|name| format!("{name}:{}", it.title())));
-    let fields = confirmed.fold(Fields::default(), |all, name| all.with(&name, "on"));
+        .flat_map(|it| answers.iter().map(move |name| (it, name)))
+    {
+        let answer = if *name == "checked" {
+            Confirmed::ALL.to_string()
+        } else {
+            "on".to_owned()
+        };
+        fields = fields.with(&format!("{name}:{}", series.title()), answer);
+    }
     let rows = readings::preview(&mut parsed, &fields, park, records);
     assert!(!rows.iter().any(readings::Row::needs_decision), "{rows:?}");
     let mut plan = Plan::of(readings::plan_of(&rows).actions);
@@ -520,10 +537,11 @@ impl OfficeView<'_> {
     }
 
     pub(crate) fn records(&self) -> LedgerRecords<'_> {
-        let mut records = LedgerRecords::new(&self.office.driver.ledger, self.park());
-        (records.closed, records.customers) = (&self.closed, &self.customers);
+        let mut records =
+            LedgerRecords::new(&self.office.driver.ledger, self.park(), LogInputs::none());
+        (records.log.closed, records.log.customers) = (&self.closed, &self.customers);
 
-        records.archive = Some(self);
+        records.log.archive = Some(self);
         records
     }
 
@@ -531,11 +549,17 @@ impl OfficeView<'_> {
     pub(crate) fn records_with_drafts(&self) -> LedgerRecords<'_> {
         let mut records = self.records();
         let state = self.office.driver.ledger.state();
-        records.drafts = &self
+        records.log.drafts = &self
             .draft
             .get_or_init(|| draft::review(state, &state.clone().into_draft(), Extent::default()))
             .months;
         records
+    }
+
+    /// A plan's doubts, or else the missing facts for which it is refused.
+    pub(crate) fn doubts(&self, plan: Plan) -> Vec<Doubt> {
+        let reviewed = review(plan, self.park(), &self.records());
+        reviewed.map_or_else(|refusal| refusal.missing, |it| it.doubts().to_vec())
     }
 
     pub(crate) fn review(&self, plan: Plan) -> Reviewed {
@@ -619,13 +643,16 @@ impl OfficeView<'_> {
     }
 
     pub(crate) fn payment(&self, query: &str) -> Reviewed {
-        let records = &mut self.records();
-        accepted(entry::payment::check(
+        accepted(self.payment_form(query))
+    }
+
+    pub(crate) fn payment_form(&self, query: &str) -> CheckedForm {
+        entry::payment::check(
             &self.customers,
             &submitted(query),
             self.park(),
-            records,
-        ))
+            &mut self.records(),
+        )
     }
 
     pub(crate) fn utility_bill(&self, name: &str, query: &str) -> Reviewed {
@@ -676,7 +703,7 @@ impl OfficeView<'_> {
         self.plan_approval(name).1
     }
 
-    fn plan_approval(&self, name: &str) -> (Plan, Vec<approval::Warning>) {
+    pub(crate) fn plan_approval(&self, name: &str) -> (Plan, Vec<approval::Warning>) {
         let state = self.office.driver.ledger.state();
         let drafts = state.clone().into_draft().months;
         let reconciled = reconcile_drafts(&self.books, (state, self.park()), &drafts);
@@ -718,11 +745,10 @@ impl OfficeView<'_> {
             Extent::default(),
         )
         .of_participant(customer.id);
-        let bills = draft.months.iter().filter_map(|month| {
-            let source = BillSource::select(customer, month.status.month, Some(&draft), park)?;
-            source.bill(None, park)
-        });
-        let mut bills = Vec::from_iter(bills);
+        let months = draft.months.iter().map(|month| month.status.month);
+        let own = std::slice::from_ref(customer);
+        let mut bills =
+            Vec::from_iter(months.flat_map(|month| month_end::drafts(own, month, &draft, park)));
 
         let measured = Notices::of(self.office.ledger(), park)
             .unwrap()

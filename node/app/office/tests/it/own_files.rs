@@ -8,6 +8,7 @@ use wattle_formats::registration::{MeterId, MeterKind};
 use wattle_market::units::WattHours;
 use wattle_office::bank::{self, Status};
 use wattle_office::plan::DoubtCode;
+use wattle_office::plan::DoubtKind;
 use wattle_office::plan::reading::{self, ReadingRequest};
 use wattle_office::plan::tenants::COLUMNS;
 use wattle_office::review::Reviewed;
@@ -50,7 +51,7 @@ fn cells(answers: &[&str], file: &str) -> String {
 
 fn has_doubt(reviewed: &Reviewed) -> bool {
     let mut doubts = reviewed.doubts().iter();
-    doubts.any(|it| it.code == DoubtCode::OpeningAtZero && !it.is_probably_wrong)
+    doubts.any(|it| it.code == DoubtCode::OpeningAtZero && it.kind == DoubtKind::Mistake)
 }
 
 /// Uploads a file, and signs it unless a row needs a decision.
@@ -258,13 +259,21 @@ fn trade_place_or_name_does_not_decide_a_meters_kind() {
 }
 
 #[test]
-fn missing_opening_reading_raises_a_warning_at_registration_and_first_reading() {
+fn opening_register_must_be_stated_and_a_first_reading_from_zero_confirmed() {
     for (columns, cells) in [("", ""), (",meter,mode,profile", ",load,periodic,flat")] {
-        for (opening, is_doubted) in [("", true), ("45120", false)] {
-            let mut office = Office::empty(at("2026-11-01"), EDITIONS.newest());
-            let list = format!("租户,楼号,表号,表底(kWh){columns}\n晨光,2,D2,{opening}{cells}\n");
+        let head = format!("租户,楼号,表号,表底(kWh){columns}");
+        let office = Office::empty(at("2026-11-01"), EDITIONS.newest());
+        let blank = office.desk().list(
+            &format!("{head}\n晨光,2,D2,{cells}\n"),
+            "from=2026-11-01T00:00",
+        );
+        assert_eq!(blank.form.missing[0].code, DoubtCode::OpeningAtZero);
+
+        for (opening, is_doubted) in [("0", true), ("45120", false)] {
+            let mut office = office.clone();
+            let list = format!("{head}\n晨光,2,D2,{opening}{cells}\n");
             let reviewed = accepted(office.desk().list(&list, "from=2026-11-01T00:00"));
-            assert_eq!(has_doubt(&reviewed), is_doubted, "{list}");
+            assert_eq!(reviewed.doubts(), [], "{list}");
             office.sign(&reviewed);
             office.advance("2026-12-02");
             let sheet = "表号,抄表日期,本月读数(kWh)\nD2,2026-12-01,45310";

@@ -17,7 +17,7 @@ fn purchase(query: &str) -> Option<Vec<Action>> {
     let office = Office::before_readings();
     let desk = office.desk();
     let mut records = desk.records();
-    records.declarations = Some(&earlier);
+    records.log.declarations = Some(&earlier);
 
     let fields = submitted(&format!("form=purchase&year=2026&{query}"));
     let mut form = task::check(&fields, desk.park(), &mut records).unwrap();

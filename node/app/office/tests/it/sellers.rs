@@ -117,13 +117,14 @@ fn reading_correction_issues_a_note_only_to_the_tenant_whose_meter_was_misread()
     office.close("2026-11");
     let desk = office.desk();
     let bills = [MILL, SHOP, ROOF].map(|id| desk.bill(id, "2026-11"));
-    let journal = plan::documents::journal(
-        month("2026-11"),
+    let journal = plan::documents::MonthAccounts::of(
+        (month("2026-11"), desk.records().log.closed),
         (&desk.customers, &bills),
-        desk.records().closed,
+        None,
         &documents::settings("").unwrap(),
         desk.park(),
-    );
+    )
+    .journal;
     assert_eq!(journal.notes.len(), 1);
     let journal = serde_json::to_value(&journal).unwrap();
     let lines = journal["vat_invoices"].as_array().unwrap().iter();

@@ -10,6 +10,7 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::resale::BillingTerms;
 use wattle_market::units::WattHours;
 use wattle_office::plan::DoubtCode;
+use wattle_office::plan::DoubtKind;
 use wattle_reports::reconciliation::notice;
 use wattle_words::document::{Document, Report as _};
 
@@ -99,9 +100,9 @@ fn approval_is_blocked_until_shared_energy_reflects_the_latest_readings() {
     office.enter(SHARE_ALL);
     read(&mut office, "2026-11-01", &OCTOBER);
     let is_stopped = |office: &Office| {
-        let approval = office.desk().approval("2026-10");
-        let mut doubts = approval.doubts().iter();
-        doubts.any(|it| it.code == DoubtCode::UnsignedChange && it.is_probably_wrong)
+        let desk = office.desk();
+        let mut doubts = desk.doubts(desk.plan_approval("2026-10").0).into_iter();
+        doubts.any(|it| it.code == DoubtCode::UnsignedChange && it.kind == DoubtKind::Missing)
     };
     assert!(is_stopped(&office));
     office.share();

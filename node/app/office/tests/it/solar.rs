@@ -5,14 +5,15 @@ use wattle_formats::bill::LineKind;
 use wattle_formats::books::{CheckCode, CheckOutcome, ImpossibleOutput, Observed, Reconciliation};
 use wattle_formats::certificate::ExternalLink;
 use wattle_formats::edition::{EDITIONS, SOLAR_SHARING};
-use wattle_formats::event::{Action, OrderItem};
+use wattle_formats::event::Action;
+use wattle_formats::event::OrderItem;
 use wattle_formats::record::{FeedInPrice, HandReadPool, ReadingRule, RestatedFactor};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::units::WattHours;
-use wattle_office::plan::order::{self, Execution, Trader};
+use wattle_office::plan::order::{self, Execution, FailedOrder, Limit, OrderRequest, Trader};
 use wattle_office::plan::plant_terms;
 use wattle_office::review::Reviewed;
 use wattle_reports::checks::order::CheckTime;
@@ -125,10 +126,16 @@ pub(crate) fn offer_after_failure(time: &str) -> Reviewed {
         limit: price("0.6"),
         reserved: None,
     };
-    offer_beside("2026-11-03 12:00", &[failed])
+    offer_beside(
+        "2026-11-03 12:00",
+        &[FailedOrder {
+            typed: failed,
+            is_open: true,
+        }],
+    )
 }
 
-fn offer_beside(time: &str, unconfirmed: &[OpenOrder]) -> Reviewed {
+fn offer_beside(time: &str, unconfirmed: &[FailedOrder]) -> Reviewed {
     let office = park(EDITIONS.newest(), "100kW", "");
     let now = CheckTime {
         first: at("2026-10-01"),
@@ -136,24 +143,54 @@ fn offer_beside(time: &str, unconfirmed: &[OpenOrder]) -> Reviewed {
         next_open: at("2026-11-02").next(),
         utc_offset_minutes: 480,
     };
-    let item = OrderItem {
+    let request = OrderRequest {
         point: PLANT,
-        interval: at(time),
         side: Side::Sell,
-        quantity: WattHours(5_000),
-        limit: price("0.5"),
+        first: at(time),
+        has_time: true,
+        quantities: vec![WattHours(5_000)],
+        limit: Limit::Fixed(price("0.5")),
+        execution: Execution::default(),
+    };
+    let trader = Trader {
+        now: &now,
+        participant: Some(ROOF),
+        funds: None,
+        account: &|| None,
+        output: Some((&[], &[])),
+        pool: &Default::default(),
+        unconfirmed,
     };
 
-    let mut trader = Trader::new(&now, Some(ROOF));
-    trader.output = Some((&[], &[]));
-    trader.unconfirmed = unconfirmed;
     let desk = office.desk();
-    desk.review(order::submit(
-        &[item],
-        Execution::default(),
-        trader,
-        desk.park(),
-    ))
+    desk.review(order::submit(&request, trader, desk.park()).unwrap().1)
+}
+
+#[test]
+fn order_without_a_time_repeats_one_for_an_earlier_gate() {
+    let earlier = OrderItem {
+        point: PLANT,
+        interval: at("2026-11-03 10:45"),
+        side: Side::Sell,
+        quantity: WattHours(20_000),
+        limit: price("0.5"),
+    };
+    let action = order::placement(&[earlier], Execution::default());
+    let repeats = |has_time, kwh: i64| {
+        let request = OrderRequest {
+            point: PLANT,
+            side: Side::Sell,
+            first: at("2026-11-03 11:00"),
+            has_time,
+            quantities: vec![WattHours(kwh * 1_000)],
+            limit: Limit::Fixed(price("0.5")),
+            execution: Execution::default(),
+        };
+        request.repeats(&action, &[earlier])
+    };
+
+    assert!(repeats(false, 20));
+    assert!(!repeats(true, 20) && !repeats(false, 21));
 }
 
 pub(crate) fn link_for_sale(units: u32) -> Reviewed {

@@ -6,6 +6,7 @@
 use wattle_files::{Answer, ReadOptions, Zone};
 use wattle_office::Fields;
 use wattle_office::plan::DoubtCode;
+use wattle_office::plan::DoubtKind;
 use wattle_office::readings::meaning::Meanings;
 use wattle_office::readings::meters::Mapping;
 use wattle_office::upload::readings::{self, Row};
@@ -34,7 +35,7 @@ fn doubt(row: &Row) -> Option<bool> {
         .doubts
         .iter()
         .find(|it| it.code == DoubtCode::StatedEnergy);
-    doubt.map(|it| it.is_probably_wrong)
+    doubt.map(|it| it.kind == DoubtKind::Mistake)
 }
 
 #[test]
@@ -77,7 +78,7 @@ fn question_shows_both_figures_and_the_answer_bills_the_readings() {
     let text = &row.stop.unwrap().text;
     assert!(text.contains("30,000") && text.contains("33,000"), "{text}");
 
-    let checked = Fields::default().with(&format!("checked:{}", row.title), "1");
+    let checked = Fields::default().with(&format!("checked:{}", row.title), "stated_energy");
     let row = preview(&office, sheet, &checked.address("")[1..]);
     assert_eq!(
         (row.needs_decision(), row.energy),

@@ -383,23 +383,23 @@ fn demand_line_that_stood_alone_is_no_change_when_it_is_entered_with_its_bill() 
 
     // These are the demand lines that `treasurer bill record --replace` would sign.
     let entered = |fields: &[(&str, &str)]| {
-        office.at_counter(|park, records| {
-            let status = records.billing().unwrap();
-            let bill = records.closed_months().remove(0).bill.unwrap();
-            let mut request = UtilityBillRequest::new(line.month, bill);
-            request.reason = Some("again".to_owned());
-            let given = fields
-                .iter()
-                .map(|&(name, text)| (name.into(), text.into()));
-            entry::utility_bill::fill(&mut request, &given.collect(), park).unwrap();
+        let desk = office.desk();
+        let (park, records) = (desk.park(), &mut desk.records());
+        let status = records.billing().unwrap();
+        let bill = records.closed_months().remove(0).bill.unwrap();
+        let mut request = UtilityBillRequest::new(line.month, bill);
+        request.reason = Some("again".to_owned());
+        let given = fields
+            .iter()
+            .map(|&(name, text)| (name.into(), text.into()));
+        entry::utility_bill::fill(&mut request, &given.collect(), park).unwrap();
 
-            let planned = pass_on::enter(&request, &status, park, records).unwrap();
-            let lines = planned.plan.actions.into_iter().map(|action| match action {
-                Action::Record(record) => record.demand_line(),
-                _ => None,
-            });
-            Vec::from_iter(lines.flatten())
-        })
+        let planned = pass_on::enter(&request, &status, park, records).unwrap();
+        let lines = planned.plan.actions.into_iter().map(|action| match action {
+            Action::Record(record) => record.demand_line(),
+            _ => None,
+        });
+        Vec::from_iter(lines.flatten())
     };
     let same = [
         ("demand", "60"),

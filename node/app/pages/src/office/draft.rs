@@ -6,11 +6,13 @@ use wattle_client::api::{Draft, DraftMonth, MonthState};
 use wattle_formats::bill::LineKind;
 use wattle_formats::books::Reconciliation;
 use wattle_market::interval::LocalMonth;
-use wattle_office::FetchedRecords;
+use wattle_office::Records;
 use wattle_office::bills::{BillList, fingerprint};
+use wattle_office::plan::DoubtKind;
 use wattle_office::plan::approval::{self, Review, Unsigned, Warning};
 use wattle_office::plan::derive::{self, Derived};
 use wattle_office::plan::{Doubt, DoubtCode, pass_on, shared_energy};
+use wattle_office::review::{Confirmed, unconfirmed};
 use wattle_office::{Fields, Park};
 use wattle_reports::account::Customer;
 use wattle_reports::checks::billing::stage;
@@ -23,6 +25,7 @@ use super::{
     bills, collapsible_list, facts, hidden, message, name, reconciliation, saved, sentence,
     waiting, warnings,
 };
+use crate::doubts;
 use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Icon, Tone};
@@ -57,6 +60,7 @@ pub fn render(
     (review, unsigned): (Review<'_>, Unsigned<'_>),
     customers: &[Customer],
     fields: &Fields,
+    records: &dyn Records,
     park: Park<'_>,
 ) -> Content {
     let title = tr!("Draft bills for {}", month);
@@ -106,9 +110,9 @@ pub fn render(
             } } }
             (facts(&resale))
             @if unsigned.is_signable() && !derived.is_empty() {
-                (update(&derived, month, park))
+                (update(&derived, month, records, park))
             } @else {
-                (decision(draft, review, problems, fields, park))
+                (decision(draft, review, problems, fields, records, park))
             }
         }
         (bills::table(&list, &fields.clone().with("step", ""), true))
@@ -196,12 +200,12 @@ fn sharing(draft: &DraftMonth, month: &Reconciliation, park: Park<'_>) -> Markup
 }
 
 /// Signs what follows from the month's inputs, so that the drafts show what would be approved.
-fn update(derived: &[Derived], month: LocalMonth, park: Park<'_>) -> Markup {
+fn update(derived: &[Derived], month: LocalMonth, records: &dyn Records, park: Park<'_>) -> Markup {
     let plan = derive::plan(derived);
     let then = format!("/office/draft?month={month}&saved=1");
     html! { div data-derived {
         p.soft { (tr!("Update the drafts first. You can approve them afterwards.")) }
-        @match wattle_office::review::review(plan, park, &FetchedRecords::default()) {
+        @match wattle_office::review::review(plan, park, records) {
             Ok(reviewed) => (Sign::of(&reviewed, tr!("Update the drafts"), &then).form()),
             Err(refusal) => (sign::problem(&sentence(&refusal.page_text()))),
         }
@@ -213,6 +217,7 @@ fn decision(
     review: Review<'_>,
     mut overridden: Vec<Warning>,
     fields: &Fields,
+    records: &dyn Records,
     park: Park<'_>,
 ) -> Markup {
     let month = draft.status.month;
@@ -229,14 +234,17 @@ fn decision(
             .to_owned();
     }
     let plan = approval::approve(draft, review, &overridden, park)
-        .and_then(|plan| wattle_office::review::review(plan, park, &FetchedRecords::default()));
+        .and_then(|plan| wattle_office::review::review(plan, park, records));
     let count = warnings::count(draft);
+    let checked = fields
+        .prefixed("checked:")
+        .map(|(_, codes)| Confirmed::in_field(Some(codes)));
+    let confirmed = checked.fold(Confirmed::default(), Confirmed::with);
+    // A warning that appeared during the review must not be overridden unseen.
     let is_confirmed = fields.get("step") == Some("sign")
         && is_same == Some(true)
-        && planned
-            .doubts
-            .iter()
-            .all(|it| is_answered(it, count, fields));
+        && count <= fields.parse("warnings").unwrap_or(0)
+        && unconfirmed(&planned.doubts, confirmed).is_empty();
     let label = tr!("Approve {}", month);
     let changed = if draft.status.approved {
         tr!(
@@ -261,14 +269,17 @@ fn decision(
                     @let then = reviewed.with("saved", 1).address("/office/draft");
                     (Sign::of(plan, label, &then).with_doubts_confirmed().direct().form())
                 }
+                Err(refusal) if !refusal.missing.is_empty() => {
+                    div data-problem { (doubts::list(&refusal.missing)) }
+                }
                 unsigned => { form.form data-direct action="/office/draft#approval" {
                     @if let Err(refusal) = unsigned {
                         (sign::problem(&sentence(&refusal.page_text())))
                     }
-                    (hidden(&reviewed.with("step", "sign")))
+                    (hidden(&reviewed.with("step", "sign").with("warnings", count)))
                     p.soft { (effect) }
                     @for note in &planned.notes { p.soft { (note) } }
-                    (questions(&overridden, &planned.doubts, count))
+                    (questions(&overridden, &planned.doubts))
                     button { (label) }
                     (sign::status())
                 } }
@@ -279,18 +290,27 @@ fn decision(
     }
 }
 
-/// A change that was put on the waiting list during the review must not be overridden unseen.
-fn is_answered(doubt: &Doubt, warnings: usize, fields: &Fields) -> bool {
-    match doubt.code {
-        DoubtCode::DraftWarnings => warnings <= fields.parse("warnings").unwrap_or(0),
-        DoubtCode::UnsignedChange => fields.get(doubt.code.name()).is_some(),
-        _ => true,
-    }
-}
-
-/// A reason for each kind of warning that takes one, and a confirmation of each doubt.
-fn questions(overridden: &[Warning], doubts: &[Doubt], count: usize) -> Markup {
+/// A reason for each kind of warning that takes one, and a confirmation of each probable mistake.
+fn questions(overridden: &[Warning], raised: &[Doubt]) -> Markup {
     let hint = tr!("Your reason, which the regulator sees");
+    let answer = |doubt: &Doubt| {
+        let label = match doubt.code {
+            DoubtCode::FailedChecks => tr!("Approve although the month does not reconcile"),
+            DoubtCode::UnsignedChange => {
+                tr!("Approve without the changes that wait for a signature")
+            }
+            DoubtCode::OldPrices => tr!("Approve at these prices"),
+            DoubtCode::DraftWarnings => tr!("Approve despite the warnings"),
+            _ => tr!("Approve despite this: {}", doubt.text),
+        };
+        let code = doubt.code.name();
+        // The warnings above already include each note.
+        html! { @if doubt.kind == DoubtKind::Mistake { label.check {
+            input type="checkbox" name={ "checked:" (code) } value=(code) required;
+            (label)
+        } } }
+    };
+
     html! {
         @for warning in overridden.iter().filter(|it| it.takes_reason()) {
             label data-reason=(warning.code) {
@@ -298,24 +318,7 @@ fn questions(overridden: &[Warning], doubts: &[Doubt], count: usize) -> Markup {
                 input name=(warning.key) value=(warning.reason) placeholder=(hint) maxlength="256";
             }
         }
-        @for doubt in doubts { label.check data-doubt=(doubt.code.name()) {
-            @if doubt.code == DoubtCode::FailedChecks {
-                input type="checkbox" name="failures" value="1" required;
-                (tr!("Approve although the month does not reconcile"))
-            } @else if doubt.code == DoubtCode::AverageNotPriced {
-                    input type="checkbox" name="provisional" value="1" required;
-                    (tr!("Approve with a provisional average price"))
-                } @else if doubt.code == DoubtCode::UnsignedChange {
-                    input type="checkbox" name=(doubt.code.name()) value="1" required;
-                    (tr!("Approve without the changes that wait for a signature"))
-                } @else if doubt.code == DoubtCode::OldPrices {
-                    input type="checkbox" name=(doubt.code.name()) value="1" required;
-                    (tr!("Approve at these prices"))
-                } @else {
-                input type="checkbox" name="warnings" value=(count) required;
-                (tr!("Approve despite the warnings"))
-            }
-        } }
+        @for doubt in raised { (doubts::marked(doubt, &answer(doubt))) }
     }
 }
 

@@ -5,10 +5,12 @@ use tr::tr;
 use wattle_market::interval::LocalMonth;
 use wattle_office::entry::tariff::upcoming;
 use wattle_office::entry::{CheckedForm, Form, Input, InputKind, Review};
+use wattle_office::review::{Confirmed, unconfirmed};
 use wattle_office::{Fields, Park};
 use wattle_reports::leases::tariff_name;
 
 use super::{facts, hidden, message, sentence};
+use crate::doubts::{self, Checkbox};
 use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Tone};
@@ -40,7 +42,8 @@ fn layout(
         @match &form.review {
             Some(Ok(checked)) => (review(checked, effect, sign, fields, back)),
             other => {
-                @if let Some(Err(problem)) = other { (sign::problem(&sentence(problem))) }
+                @if !form.missing.is_empty() { div data-problem { (doubts::list(&form.missing)) } }
+                @else if let Some(Err(problem)) = other { (sign::problem(&sentence(problem))) }
                 (editor(form, fields, back))
                 (more)
             }
@@ -143,7 +146,8 @@ fn review(
     fields: &Fields,
     back: &str,
 ) -> Markup {
-    let is_confirmed = review.doubts.is_empty() || fields.get("checked").is_some();
+    let is_confirmed =
+        unconfirmed(&review.doubts, Confirmed::in_field(fields.get("checked"))).is_empty();
     let step = |name| fields.clone().with("checked", "").with("step", name);
     let saved = |how| {
         format!(
@@ -166,11 +170,7 @@ fn review(
         h2 { (tr!("Check before saving")) }
         (facts(&review.facts))
         (effect)
-        @for (index, doubt) in review.doubts.iter().enumerate() {
-            div data-doubt=[review.codes.get(index).map(|it| it.name())] {
-                (message(Tone::Warn, doubt))
-            }
-        }
+        (doubts::list(&review.doubts))
         @for note in &review.notes { p.soft { (sentence(note)) } }
         @if review.is_waiting {
             div data-waits { (message(Tone::Neutral, &super::waiting::reason())) }
@@ -179,10 +179,7 @@ fn review(
             (sign.with_doubts_confirmed().direct().form())
         } @else { form.form data-direct {
             (hidden(&step("sign")))
-            @if !review.doubts.is_empty() { label.check {
-                input type="checkbox" name="checked" required;
-                (tr!("I have checked these values, and they are correct."))
-            } }
+            (doubts::confirmation("checked", &review.doubts, Checkbox::Required))
             div.actions {
                 button { (label) }
                 a.button.secondary href=(step("edit").address("")) { (tr!("Edit entry")) }

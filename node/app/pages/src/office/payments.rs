@@ -8,7 +8,7 @@ use tr::tr;
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
-use wattle_office::FetchedRecords;
+use wattle_office::Records;
 use wattle_office::plan::Plan;
 use wattle_office::plan::payment::reversal;
 use wattle_office::review::review;
@@ -40,6 +40,7 @@ pub fn list(
     customers: &[Customer],
     unconfirmed: &[UnconfirmedDeposit],
     fields: &Fields,
+    records: &dyn Records,
     park: Park<'_>,
 ) -> Content {
     let mut all = Vec::from_iter(rows(customers, unconfirmed, park).into_values());
@@ -49,7 +50,7 @@ pub fn list(
         format!("{tenant} {} {}", payment.number, payment.date)
     };
     let list = listing(&all, fields, text, |rows| {
-        html! { ul.rows.tasks { @for one in rows { (row(one, park)) } } }
+        html! { ul.rows.tasks { @for one in rows { (row(one, records, park)) } } }
     });
     let manual = html! {
         a.button.secondary href="/office/payments/new" { (tr!("Enter a payment")) }
@@ -116,7 +117,7 @@ fn rows<'a>(
     all
 }
 
-fn row(payment: &PaymentRow<'_>, park: Park<'_>) -> Markup {
+fn row(payment: &PaymentRow<'_>, records: &dyn Records, park: Park<'_>) -> Markup {
     let tenant = park.name(payment.participant).unwrap_or_default();
     let is_reversible = payment.unconfirmed.is_some_and(|it| !it.traded);
     html! { li data-participant=(payment.participant)
@@ -131,18 +132,23 @@ fn row(payment: &PaymentRow<'_>, park: Park<'_>) -> Markup {
             span.soft { (payment.date) " · " (name(payment.number)) }
         }
         b.number { (shown::amount(payment.amount)) }
-        @if is_reversible { (reverse(payment, tenant, park)) }
+        @if is_reversible { (reverse(payment, tenant, records, park)) }
     } }
 }
 
-fn reverse(payment: &PaymentRow<'_>, tenant: &str, park: Park<'_>) -> Markup {
+fn reverse(
+    payment: &PaymentRow<'_>,
+    tenant: &str,
+    records: &dyn Records,
+    park: Park<'_>,
+) -> Markup {
     let action = reversal(
         payment.participant,
         payment.amount,
         payment.entry,
         payment.date,
     );
-    let reviewed = review(Plan::of([action]), park, &FetchedRecords::default());
+    let reviewed = review(Plan::of([action]), park, records);
     let reviewed = reviewed.expect("a reversal is no repeated payment");
     Sign::of(&reviewed, tr!("Reverse"), "/office/payments?saved=1")
         .class("secondary small")

@@ -13,6 +13,7 @@ use wattle_words::shown;
 use super::meters::{View, frame};
 use super::{collapsible_list, effect, message, name, sentence};
 use crate::asset::Asset;
+use crate::doubts::{self, Checkbox};
 use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Tone};
@@ -153,17 +154,16 @@ fn odd_rows(round: &CheckedRound, time: &str) -> Markup {
             meter,
             &html! {
                 (values(&review.facts))
-                @for (doubt, code) in review.doubts.iter().zip(&review.codes) {
-                    div data-doubt=(code.name()) { (message(Tone::Warn, doubt)) }
-                    @if *code == DoubtCode::DemandNotEntered { p { (tr!(
+                (doubts::list(&review.doubts))
+                @for doubt in &review.doubts {
+                    @if doubt.code == DoubtCode::DemandNotEntered { p { (tr!(
                         "Confirming saves the reading without this demand. To replace an earlier \
                          demand, then choose Correct next to that reading."
                     )) } }
                 }
-                label.check {
-                    input type="checkbox" name={ (meter.id) ".checked" };
-                    (tr!("I have checked these values, and they are correct."))
-                }
+                @let name = format!("{}.checked", meter.id);
+                @let checkbox = Checkbox::Optional { is_checked: false };
+                (doubts::confirmation(&name, &review.doubts, checkbox))
             },
         )
     });

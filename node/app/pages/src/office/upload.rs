@@ -12,6 +12,7 @@ use wattle_formats::event::Action;
 use wattle_office::Fields;
 use wattle_office::entry::{CheckedForm, Review};
 use wattle_office::limits::UPLOAD_BYTES_MAX;
+use wattle_office::plan::Doubt;
 use wattle_office::plan::tenants::{self, ReadMode};
 use wattle_office::review::Reviewed;
 use wattle_office::upload::question::Question;
@@ -19,6 +20,7 @@ use wattle_office::upload::{Kind, Parsed, SKIP};
 use wattle_words::text::one_line;
 
 use super::{collapsible_list, message};
+use crate::doubts::{self, Checkbox};
 use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Tone};
@@ -65,14 +67,13 @@ pub fn tenant_page() -> Content {
 
 /// The preview of a tenant list.
 pub fn reviewed_tenants(file: Parsed, form: Option<CheckedForm>, fields: &Fields) -> Markup {
+    let missing = form.iter().flat_map(|it| &it.form.missing);
+    let missing = html! { @for doubt in missing { (doubts::marked(doubt, &html! {})) } };
+
     let reviewed = form.and_then(|mut it| Some((it.take_reviewed(), it.form.review?)));
     let (reviewed, review) = reviewed.unzip();
-    tenant_preview(
-        file,
-        review,
-        reviewed.flatten().as_ref().map(Signable::of),
-        fields,
-    )
+    let signable = reviewed.flatten().as_ref().map(Signable::of);
+    html! { (tenant_preview(file, review, signable, fields)) (missing) }
 }
 
 fn tenant_preview(
@@ -208,21 +209,20 @@ struct Signable {
     /// Whether some of it only goes on the waiting list.
     waits: bool,
     obstacle: Option<String>,
-    /// The code and the text of each doubt that no row has asked about.
-    doubts: Vec<(&'static str, String)>,
+    /// The doubts that no row has asked about.
+    doubts: Vec<Doubt>,
     effect: Markup,
 }
 
 impl Signable {
     fn of(reviewed: &Reviewed) -> Signable {
-        let doubts = reviewed.doubts().iter();
         let is_request = |it: &Action| matches!(it, Action::Record(it) if it.request().is_some());
         Signable {
             waits: reviewed.actions().iter().any(is_request),
             sign: Sign::of(reviewed, String::new(), "").with_doubts_confirmed(),
             count: reviewed.actions().len(),
             obstacle: reviewed.obstacle().map(|it| it.page_text()),
-            doubts: doubts.map(|it| (it.code.name(), it.text.clone())).collect(),
+            doubts: reviewed.doubts().to_vec(),
             effect: super::effect(reviewed.effect()),
         }
     }
@@ -251,13 +251,8 @@ impl Signable {
     fn form(&self, label: String, then: &str, undecided: usize) -> Markup {
         html! { @if self.obstacle.is_none() {
             form.form data-import {
-                @for (code, text) in &self.doubts {
-                    div data-doubt=(code) { (message(Tone::Warn, text)) }
-                }
-                @if !self.doubts.is_empty() { label.check {
-                    input type="checkbox" required;
-                    (tr!("I have checked these values, and they are correct."))
-                } }
+                (doubts::list(&self.doubts))
+                (doubts::confirmation("confirmed", &self.doubts, Checkbox::Required))
                 @if undecided > 0 { label.check {
                     input type="checkbox" required;
                     (tr!("Leave those rows for later"))

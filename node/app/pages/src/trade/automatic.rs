@@ -60,11 +60,7 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint, pool: &PoolHistor
     } }
 }
 
-pub(super) fn review_limits(
-    account: &Account,
-    fields: &Fields,
-    pool: &PoolHistory,
-) -> Result<Content, String> {
+pub(super) fn review_limits(account: &Account, fields: &Fields) -> Result<Content, String> {
     let known = account.point(fields)?;
     let limits = limits_of(fields)?;
     let point = known.point.id;
@@ -75,14 +71,16 @@ pub(super) fn review_limits(
         ask_limit,
         bid_limit,
     };
-    Ok(review(account, known, pool, action, &limits_text(limits)))
+    Ok(review(
+        account,
+        known,
+        &account.pool,
+        action,
+        &limits_text(limits),
+    ))
 }
 
-pub(super) fn review_schedule(
-    account: &Account,
-    fields: &Fields,
-    pool: &PoolHistory,
-) -> Result<Content, String> {
+pub(super) fn review_schedule(account: &Account, fields: &Fields) -> Result<Content, String> {
     let known = account.point(fields)?;
     let point = known.point.id;
     let is_chosen = |day: &u8| fields.all("weekday").any(|it| it.parse() == Ok(*day));
@@ -121,7 +119,7 @@ pub(super) fn review_schedule(
     Ok(review(
         account,
         known,
-        pool,
+        &account.pool,
         Action::SetSchedule { point, entries },
         &summary,
     ))
@@ -141,7 +139,7 @@ fn review(
     let back = account.address(point, "");
     let reviewed = account.review(plan);
     let mut save = confirmation(&reviewed, tr!("Save"), &back);
-    if reviewed.doubts().is_empty() && !losses.is_empty() {
+    if !super::is_doubtful(&reviewed) && !losses.is_empty() {
         save = save.confirm(format!("{}\n{}", losses.join("\n"), tr!("Continue?")));
     }
     review_page(

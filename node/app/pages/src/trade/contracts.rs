@@ -69,11 +69,7 @@ pub(super) fn proposals(account: &Account) -> Markup {
     } }
 }
 
-pub(super) fn review(
-    account: &Account,
-    fields: &Fields,
-    pool: &PoolHistory,
-) -> Result<Content, String> {
+pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, String> {
     let plant = account.point(fields)?.point.id;
     let offset = account.offset();
     let buyers = buyers(fields)?;
@@ -102,7 +98,7 @@ pub(super) fn review(
         &back,
         html! {
             (terms.body())
-            (comparison(account, &offer, None, None, pool))
+            (comparison(account, &offer, None, None, &account.pool))
             (price_warnings(&reviewed))
             (confirmation(&reviewed, tr!("Send proposal"), &back).form())
         },

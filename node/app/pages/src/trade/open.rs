@@ -110,7 +110,7 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
         limit,
     });
     let then = account.address(point, "&done=amended#orders");
-    let plan = amend(changes.collect(), account.trader(), account.park());
+    let plan = account.with_trader(|trader| amend(changes.collect(), trader, account.park()));
     let content = order::checked(account, &items, plan, tr!("Amend order"), &then)?;
     Ok(review_page(
         tr!("Review order"),

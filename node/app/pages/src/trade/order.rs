@@ -11,7 +11,7 @@ use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
-use wattle_office::plan::order::{Execution, submit};
+use wattle_office::plan::order::{Execution, Limit, OrderRequest, submit};
 use wattle_office::plan::{Plan, Refusal};
 use wattle_reports::checks::order;
 use wattle_reports::checks::price::PoolHistory;
@@ -127,11 +127,7 @@ pub(crate) fn form(
     } }
 }
 
-pub(super) fn review(
-    account: &Account,
-    fields: &Fields,
-    pool: &PoolHistory,
-) -> Result<Content, String> {
+pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, String> {
     let point = PointId(fields.number("point")?);
     let offset = account.offset();
     let side = match fields.text("side") {
@@ -150,18 +146,19 @@ pub(super) fn review(
     };
     let total = fields.energy("quantity")?;
     let limit = fields.price("limit")?;
-    let item = |(later, quantity)| OrderItem {
+    let request = OrderRequest {
         point,
-        interval: first.plus(later),
         side,
-        quantity,
-        limit,
+        first,
+        has_time: true,
+        quantities: split(total, count.into())?,
+        limit: Limit::Fixed(limit),
+        execution: Execution::default(),
     };
-    let items: Vec<_> = (0..).zip(split(total, count.into())?).map(item).collect();
+    let (items, plan) = account
+        .with_trader(|trader| submit(&request, trader, account.park()))
+        .map_err(|rule| refusal_text(&rule.into()))?;
     let then = account.address(point, "&done=placed#orders");
-    let mut trader = account.trader();
-    trader.pool = Some(pool);
-    let plan = submit(&items, Execution::default(), trader, account.park());
     let content = match checked(account, &items, plan, tr!("Place order"), &then) {
         Ok(content) => content,
         // The request is well-formed, so this route responds with 200.

@@ -26,8 +26,8 @@ use crate::payment_code;
 use crate::trading::TradedEnergy;
 
 /// Several bills as one document, each starting on a new sheet.
-pub fn bundle(bills: &[Bill]) -> Option<Document> {
-    let mut all = bills.iter().map(Bill::layout);
+pub fn bundle<'a>(bills: impl IntoIterator<Item = &'a Bill>) -> Option<Document> {
+    let mut all = bills.into_iter().map(Bill::layout);
     let mut first = all.next()?;
     for next in all {
         first.sheet(next);

@@ -19,7 +19,7 @@ use wattle_office::checklist::Month;
 use wattle_office::entry::{CheckedForm, task};
 use wattle_office::plan::Refusal;
 use wattle_office::plan::correction::{Archive, Pricing};
-use wattle_office::records::LedgerRecords;
+use wattle_office::records::{Drafting, LedgerRecords, LogInputs};
 use wattle_office::{Fields, Park};
 use wattle_pages::frame::{Content, Part};
 use wattle_pages::office::draft::Drafted;
@@ -132,26 +132,31 @@ impl OfficeContext {
 
     /// The effect on the bills is calculated for a form's review, and not again when it is signed.
     pub(super) fn records(&self) -> LedgerRecords<'_> {
-        let mut records = LedgerRecords::new(&self.ledger, self.park());
-        (records.closed, records.customers) = (&self.closed, &self.accounts);
-        records.declarations = Some(&*self.find_declarations);
-        records.drafting.unchanged = self.drafted.as_deref();
-        records.drafting.progress = Some(&*self.report_progress);
-
         let step = self.fields.get("step");
-        if matches!(step, Some("review" | "sign")) && !self.is_round {
-            records.archive = Some(self);
-        }
-        records.omits_effect = step == Some("sign");
-        records
+        let has_archive = matches!(step, Some("review" | "sign")) && !self.is_round;
+        let log = LogInputs {
+            closed: &self.closed,
+            customers: &self.accounts,
+            // Drafts and statements take seconds, so only the forms that need them add them.
+            drafts: &[],
+            statement: None,
+            archive: has_archive.then_some(self),
+            omits_effect: step == Some("sign"),
+            drafting: Drafting {
+                unchanged: self.drafted.as_deref(),
+                progress: Some(&*self.report_progress),
+            },
+            declarations: Some(&*self.find_declarations),
+        };
+        LedgerRecords::new(&self.ledger, self.park(), log)
     }
 
     /// The same for a file's preview, which has no steps.
     pub(super) fn records_with_effect(&self) -> LedgerRecords<'_> {
         let mut records = self.records();
         if !self.is_round {
-            records.archive = Some(self);
-            records.omits_effect = false;
+            records.log.archive = Some(self);
+            records.log.omits_effect = false;
         }
         records
     }

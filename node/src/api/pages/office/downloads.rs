@@ -4,29 +4,24 @@ use axum::http::header;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use tokio::runtime::Handle;
-use wattle_client::api::Draft;
 use wattle_formats::hash::sha256;
-use wattle_market::interval::LocalMonth;
 use wattle_office::documents::notice;
-use wattle_office::plan::documents::{BillSource, journal, markup};
+use wattle_office::plan::documents::{self, Detail, MonthAccounts};
 use wattle_office::records::Notices;
-use wattle_office::{Park, readings, xlsx};
+use wattle_office::{readings, xlsx};
 use wattle_pages::office::draft::Drafted;
 use wattle_pages::office::tenants::reporting_date;
 use wattle_reports::account::Customer;
 use wattle_reports::invoice::{self, Bill};
-use wattle_reports::overcharge::markup_sheet;
 use wattle_reports::receivables::Receivables;
 use wattle_reports::sheet::Sheet;
-use wattle_reports::trading::has_sellers;
-use wattle_words::{html, moment};
+use wattle_words::html;
 
 use super::context::not_found;
 use super::{OfficeContext, Page};
-use crate::api::days::add_days;
+use crate::api::bill_usage::LoggedUsage;
 use crate::api::failure::Failure;
 use crate::api::reconciliation::{self, settings};
-use crate::api::statement::with_statement;
 
 const XLSX: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
 
@@ -63,21 +58,20 @@ pub(super) async fn download(context: OfficeContext) -> Page {
                 Drafted::Ready(draft) => Some(draft),
                 _ => None,
             };
-            let mut bills = bills(context, billed, month, draft, context.park())?;
-            for bill in bills.iter_mut().filter(|_| name == "bills") {
-                Handle::current().block_on(add_days(&context.api, bill))?;
-            }
+            let park = context.park();
+            let usage = LoggedUsage(&context.api);
+            let detail = if name == "bills" {
+                Detail::Days
+            } else {
+                Detail::Totals
+            };
+            let bills = documents::bills(billed, (month, draft), detail, &usage, park);
+            let bills = Handle::current().block_on(bills)?;
 
             let printed = match (&*name, &*format) {
-                ("bills", "html") => {
-                    let park = context.park();
-                    let has_market = has_sellers(park.registry, park.now);
-                    bills.retain(|bill| has_market || !bill.is_own_use());
-                    invoice::bundle(&bills).ok_or_else(not_found)?
-                }
-                ("notices", "html") => {
-                    invoice::bundle(&notices(context, &customers)?).ok_or_else(not_found)?
-                }
+                ("bills", "html") => documents::printable(&bills, park).ok_or_else(not_found)?,
+                ("notices", "html") => documents::printable(&notices(context, &customers)?, park)
+                    .ok_or_else(not_found)?,
                 ("notice", "html") => {
                     let month = reconciled.as_ref().ok_or_else(not_found)?;
                     let issuer = &customers.first().ok_or_else(not_found)?.landlord.legal_name;
@@ -133,54 +127,10 @@ fn response(media: &str, disposition: String, bytes: Vec<u8>) -> Response {
 }
 
 fn notices(context: &OfficeContext, customers: &[Customer]) -> Result<Vec<Bill>, Failure> {
-    let notices = Notices::of(&context.ledger, context.park()).map_err(|_| not_found())?;
-    let park = Park {
-        registry: &notices.registry,
-        ..context.park()
-    };
-    let included = Vec::from_iter(customers.iter().filter(|it| notices.includes(it)).cloned());
-
-    let drafts = bills(
-        context,
-        &included,
-        notices.month,
-        Some(&notices.draft),
-        park,
-    )?;
-    Ok(drafts.into_iter().map(|it| notices.notice(it)).collect())
-}
-
-fn bills(
-    context: &OfficeContext,
-    customers: &[Customer],
-    month: LocalMonth,
-    draft: Option<&Draft>,
-    park: Park<'_>,
-) -> Result<Vec<Bill>, Failure> {
-    let mut bills = Vec::new();
-    let period = moment::of_month(month, park.offset()).ok_or_else(not_found)?;
-    for customer in customers {
-        let Some(source) = BillSource::select(customer, month, draft, park) else {
-            continue;
-        };
-        let fetch = || {
-            tokio::runtime::Handle::current().block_on(with_statement(
-                &context.api,
-                customer.id,
-                period,
-                |it| it,
-            ))
-        };
-        let lines = source
-            .needs_lines()
-            .then(fetch)
-            .transpose()?
-            .map(|it| it.lines);
-        let bill = source.bill(lines, park);
-        let unbalanced = || Failure::internal("build a bill", &"its items do not add up");
-        bills.push(bill.ok_or_else(unbalanced)?);
-    }
-    Ok(bills)
+    let park = context.park();
+    let usage = LoggedUsage(&context.api);
+    let notices = Notices::of(&context.ledger, park).map_err(|_| not_found())?;
+    Handle::current().block_on(documents::notices(&notices, customers, &usage, park))
 }
 
 fn sheet(
@@ -191,10 +141,6 @@ fn sheet(
 ) -> Result<Sheet, Failure> {
     let park = context.park();
     let month = context.month();
-    let journal = || {
-        settings(&context.api)
-            .map(|it| journal(month.month, (customers, bills), &context.closed, &it, park))
-    };
     Ok(match (name, month.closed) {
         ("receivables", _) => {
             let date = reporting_date(&context.fields, park).map_err(Failure::malformed)?;
@@ -206,14 +152,21 @@ fn sheet(
         }
         ("example", _) => wattle_office::plan::tenants::example(),
         ("summary", Some(_)) => invoice::summary(bills),
-        ("vouchers", Some(_)) => journal()?.voucher_sheet(),
-        ("vat-invoices", Some(_)) => journal()?.vat_sheet(),
-        ("markup", Some(closed)) => {
-            let reconciled = Handle::current()
-                .block_on(reconciliation::response(&context.api, month.month, None))?
-                .reconciliation;
-            let markup = markup(closed, (customers, bills), &settings(&context.api)?);
-            markup_sheet(&markup, reconciled.and_then(|it| it.overcharge).as_ref())
+        ("vouchers" | "vat-invoices" | "markup", Some(_)) => {
+            let response = reconciliation::response(&context.api, month.month, None);
+            let reconciled = Handle::current().block_on(response)?.reconciliation;
+            let accounts = MonthAccounts::of(
+                (month.month, &context.closed),
+                (customers, bills),
+                reconciled.and_then(|it| it.overcharge),
+                &settings(&context.api)?,
+                park,
+            );
+            let mut sheets = accounts.sheets().into_iter();
+            sheets
+                .find(|sheet| sheet.0 == name)
+                .ok_or_else(not_found)?
+                .1
         }
         _ => return Err(not_found()),
     })

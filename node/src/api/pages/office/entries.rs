@@ -3,6 +3,7 @@
 use wattle_client::api::WaitingRequest;
 use wattle_formats::browser::Permission;
 use wattle_formats::registration::MeterId;
+use wattle_formats::registration::ParticipantId;
 use wattle_office::{directory, entry};
 use wattle_pages::Markup;
 use wattle_pages::office::draft::Drafted;
@@ -10,6 +11,7 @@ use wattle_pages::office::entry::{other_prices, render};
 use wattle_pages::office::{meters, settings};
 
 use super::{OfficeContext, Page};
+use crate::api::changes;
 
 pub(super) async fn read(context: OfficeContext) -> Page {
     context
@@ -83,7 +85,7 @@ pub(super) async fn utility_bill(context: OfficeContext) -> Page {
         .page(move |context| {
             let mut records = context.records();
             if let Drafted::Ready(draft) = &drafted {
-                records.drafts = &draft.months;
+                records.log.drafts = &draft.months;
             }
             let mut form = entry::utility_bill::check(
                 context.month(),
@@ -136,14 +138,24 @@ pub(super) async fn task(context: OfficeContext) -> Page {
     } else {
         context
     };
+    let is_payout = context.fields.get("form") == Some("payout");
+    let payee = context.fields.parse("participant").map(ParticipantId);
+    let mut statement = None;
+    if is_payout && payee.is_some() && context.fields.get("step").is_some() {
+        context.draft(20).await?;
+        statement = Some(changes::current(&context.api, payee, None).await?);
+    }
+
     context
-        .page(|context| {
+        .page(move |context| {
+            let mut records = context.records();
+            records.log.statement = statement.as_ref();
             // A list comes from an upload, and prices have a page of their own.
             let name = context.fields.get("form").unwrap_or("tenant");
             let fields = (!["list", "prices"].contains(&name))
                 .then(|| context.fields.clone().with("form", name))?;
             Some(render(
-                &context.task(&fields, context.records())?,
+                &context.task(&fields, records)?,
                 &fields,
                 "/office/tenants",
                 &Markup::default(),
@@ -231,7 +243,7 @@ pub(super) async fn payment(context: OfficeContext) -> Page {
         .page(move |context| {
             let mut records = context.records();
             if let Drafted::Ready(draft) = &drafts {
-                records.drafts = &draft.months;
+                records.log.drafts = &draft.months;
             }
             let form = entry::payment::check(
                 &context.accounts,

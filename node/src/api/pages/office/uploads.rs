@@ -83,7 +83,9 @@ pub(super) async fn bank(context: OfficeContext, request: Request) -> Page {
                 limit,
                 context.park(),
             );
-            pages::bank(&file, &rows, &customers, fields, context.park())
+            let mut records = context.records();
+            records.log.customers = &customers;
+            pages::bank(&file, &rows, &customers, fields, &records, context.park())
         },
     )
     .await
@@ -129,7 +131,6 @@ pub(super) async fn sheet(context: OfficeContext, request: Request) -> Page {
         let park = context.park();
         let readable = sheet.as_ref().filter(|_| file.stop.is_none());
         let converted = readable.map(|it| Conversion::of(it, park, &context.records()));
-        let converted = converted.map(|result| result.map(Conversion::awaiting_answers));
         let conversion = converted.transpose().unwrap_or_else(|refusal| {
             file.stop = Some(Question::of(&refusal.page_text()));
             None
@@ -141,7 +142,7 @@ pub(super) async fn sheet(context: OfficeContext, request: Request) -> Page {
         // The bills are compared afterwards, so only corrections need the archive.
         let records = || {
             let mut records = context.records_with_effect();
-            records.omits_effect = true;
+            records.log.omits_effect = true;
             records
         };
         let waiting = Vec::from_iter(waiting.iter().map(|it| &it.request));

@@ -3,7 +3,7 @@
 use wattle_client::api::{Draft, Invoice, RegisteredPoint, Registry, SettledLine};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, IntervalRange};
-use wattle_office::plan::documents::BillSource;
+use wattle_office::plan::documents::{self, Detail};
 use wattle_office::{Park, price_basis};
 use wattle_pages::frame::Content;
 use wattle_pages::tenant::{Stage, with_draft_time, with_price_basis};
@@ -15,7 +15,7 @@ use wattle_reports::trading;
 use wattle_reports::usage::{Period, Span, Usage};
 
 use crate::api::Api;
-use crate::api::days::add_days;
+use crate::api::bill_usage::LoggedUsage;
 use crate::api::draft::with_drafts;
 use crate::api::draft::{OwnDraft, is_latest, own_draft};
 use crate::api::failure::Failure;
@@ -102,19 +102,18 @@ impl Account {
     /// The balance and what is due. It needs an account that was loaded with its draft.
     pub(in crate::api::pages) async fn summary(&self) -> Result<AccountSummary, Failure> {
         let id = self.customer.id;
-        let position = self.draft.as_ref().and_then(|draft| draft.position(id));
-        let unbilled = position.map(|it| it.unbilled).unwrap_or_default();
         let mut posted = balance_of(&self.source.api, id).await?;
-        if let Some((draft, position)) = self.draft.as_ref().zip(position)
-            && !is_latest(&self.source.api, draft).await?
+        let mut position = self.draft.as_ref().and_then(|draft| draft.position(id));
+        if let Some(draft) = &self.draft
+            && is_latest(&self.source.api, draft).await?
         {
-            position.align(&mut posted);
+            position = position.map(|it| it.with_balance(posted.balance));
         }
 
-        Ok(AccountSummary::new(
+        Ok(documents::balance(
             &self.customer,
-            &posted,
-            unbilled,
+            position,
+            &mut posted,
             self.today,
         ))
     }
@@ -228,26 +227,11 @@ impl Account {
             registry: &self.registry,
             now: month.first,
         };
-        let Some(source) =
-            BillSource::select(&self.customer, month.month(), self.draft.as_ref(), park)
-        else {
-            return Ok(None);
-        };
-        let mut lines = source.needs_lines().then(Vec::new);
-        if let Some(lines) = &mut lines {
-            for day in month.parts() {
-                let settled = self
-                    .source
-                    .settled(IntervalRange::new(day.first, day.last))
-                    .await?;
-                lines.extend(settled.into_iter().map(|it| it.line));
-            }
-        }
-        let mut bill = source
-            .bill(lines, park)
-            .ok_or_else(|| Failure::not_found("the bill's line items do not sum to its total"))?;
-
-        add_days(&self.source.api, &mut bill).await?;
-        Ok(Some(bill))
+        let usage = LoggedUsage(&self.source.api);
+        let own = std::slice::from_ref(&self.customer);
+        let month = (month.month(), self.draft.as_ref());
+        Ok(documents::bills(own, month, Detail::Days, &usage, park)
+            .await?
+            .pop())
     }
 }

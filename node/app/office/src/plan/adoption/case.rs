@@ -11,7 +11,7 @@ use wattle_words::shown;
 
 use super::opening::{MissingOpening, missing_opening};
 use super::{Answers, kind_of};
-use crate::plan::history::{History, TYPED_WRONG_FACTOR};
+use crate::plan::history::{DOUBTFUL_FACTOR, History};
 use crate::plan::{Doubt, DoubtCode};
 use crate::{MeterKey, Park, Records, directory};
 
@@ -203,7 +203,7 @@ impl Offer {
         let last = history.known.latest;
         let doubt = if self.continues(park) {
             let usage = history.usage(last, self.read)?;
-            usage.daily_use_doubt(history.previous(last.interval)?, TYPED_WRONG_FACTOR)?
+            usage.daily_use_doubt(history.previous(last.interval)?, DOUBTFUL_FACTOR)?
         } else {
             let text = tr!(
                 "{0}: {1}. Its readings would be rejected. Check the ID and the listed register. \
@@ -212,7 +212,7 @@ impl Offer {
                 self.comparison(park),
                 self.id()
             );
-            Doubt::blocking_doubt(DoubtCode::OtherDevice, text)
+            Doubt::mistake(DoubtCode::OtherDevice, text)
         };
         Some(doubt.of_meter(self.id()))
     }

@@ -14,11 +14,8 @@ use wattle_words::shown;
 
 use super::Answers;
 use super::case::Offer;
-use crate::plan::{Doubt, DoubtCode, Plan, Refusal, Usage};
+use crate::plan::{Doubt, DoubtCode, DoubtKind, Plan, Refusal, Usage};
 use crate::{Park, Records, directory};
-
-/// A device whose register is small enough for this many hours at its rating is taken to be new.
-const NEW_DEVICE_HOURS: i128 = 2;
 
 /// What a meter showed when its billing began.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -69,29 +66,15 @@ pub(super) fn missing_opening(
     Some(MissingOpening { meter, text })
 }
 
-/// Stops a script, unless the device is evidently new.
-pub(super) fn opening_doubt(
-    offered: &GatewayMeter,
-    missing: &MissingOpening,
-    park: Park<'_>,
-) -> Doubt {
+/// The opening register must be stated, even if the device seems new.
+pub(super) fn opening_doubt(missing: &MissingOpening) -> Doubt {
     let text = tr!(
         "{0} Its whole count would be billed. State the register at that time with --opening \
          {1}=ENERGY, or leave the earlier energy unbilled with --opening {1}=unknown.",
         missing.text,
         missing.meter
     );
-    let is_new = park.installed(missing.meter).is_some_and(|installed| {
-        let counted_wh = installed.ratio(park.now).primary(offered.register);
-        counted_wh <= i128::from(installed.rated_w) * NEW_DEVICE_HOURS
-    });
-
-    let doubt = if is_new {
-        Doubt::question(DoubtCode::OpeningAtZero, text)
-    } else {
-        Doubt::blocking_doubt(DoubtCode::OpeningAtZero, text)
-    };
-    doubt.of_meter(missing.meter)
+    Doubt::missing(DoubtCode::OpeningAtZero, text).of_meter(missing.meter)
 }
 
 /// What the adoption does to each meter's opening register.
@@ -183,7 +166,7 @@ impl Openings {
             );
             text = format!("{text} {forgone}");
         }
-        let doubt = Doubt::question(DoubtCode::PartialOpening, text);
+        let doubt = Doubt::new(DoubtKind::Note, DoubtCode::PartialOpening, text);
         plan.doubts.push(doubt.of_meter(offer.id()));
     }
 
@@ -229,7 +212,7 @@ fn partial_doubt(unknown: &Offer, other: MeterId, park: Park<'_>) -> Doubt {
         unknown.label(park),
         other
     );
-    Doubt::blocking_doubt(DoubtCode::PartialOpening, text).of_meter(unknown.id())
+    Doubt::mistake(DoubtCode::PartialOpening, text).of_meter(unknown.id())
 }
 
 /// The register from which a meter is billed.
@@ -318,7 +301,7 @@ fn show_energy_since(
             label,
             billed
         );
-        let doubt = Doubt::blocking_doubt(DoubtCode::OtherDevice, text);
+        let doubt = Doubt::mistake(DoubtCode::OtherDevice, text);
         plan.doubts.push(doubt.of_meter(offered.meter));
     }
     plan.show(label, billed);

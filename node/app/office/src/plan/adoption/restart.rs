@@ -86,7 +86,7 @@ pub(super) fn plan(
         text.extend(lost_after(offer, ratio).filter(|_| start.is_none()));
     }
 
-    let doubt = Doubt::blocking_doubt(DoubtCode::MeterRestart, text.join(" "));
+    let doubt = Doubt::mistake(DoubtCode::MeterRestart, text.join(" "));
     plan.doubts.push(doubt.of_meter(meter));
     Ok(())
 }

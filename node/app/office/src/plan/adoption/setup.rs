@@ -70,7 +70,7 @@ pub(super) fn state_ratio(
                 "State it with --ratio {}=RATIO, or 1 if the device applies it.",
                 meter
             );
-            Doubt::question(DoubtCode::RatioMissing, format!("{finding} {remedy}")).of_meter(meter)
+            Doubt::missing(DoubtCode::RatioMissing, format!("{finding} {remedy}")).of_meter(meter)
         }));
         return listed;
     };

@@ -8,7 +8,6 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::calendar::DayKind;
 use wattle_market::interval::{IntervalRange, LocalQuarter};
 use wattle_reports::bands;
-use wattle_reports::price_basis::PriceBasis;
 
 use crate::plan::derive::tariff_at;
 use crate::plan::{Doubt, DoubtCode, band_check, pass_on, utility_lines};
@@ -51,7 +50,7 @@ pub(super) fn doubts(
         );
         (
             "draft.calendar_missing",
-            Doubt::question(DoubtCode::OldPrices, text),
+            Doubt::mistake(DoubtCode::OldPrices, text),
         )
     });
     let bands = reconciliation.and_then(|month| {
@@ -63,37 +62,42 @@ pub(super) fn doubts(
     all.into_iter().flatten().collect()
 }
 
-/// Only a park that bills at the utility's prices is probably wrong to approve without them.
+/// Prices that nobody has stated are a missing fact, and so are the utility's in a park that bills
+/// at those. An earlier month's are probably a mistake.
 fn basis_doubt(draft: &DraftMonth, park: Park<'_>) -> Option<(&'static str, Doubt)> {
     let month = draft.status.month;
     let paid = tariffs_paid(None, period(draft), park);
     let follows_bill =
         paid.iter().any(|(id, _)| *id == TARIFF) && pass_on::can_bill_at_prices(month, park);
-    let question = |code, text| (code, Doubt::question(DoubtCode::OldPrices, text));
-
     let basis = price_basis::of_bills(None, month, park);
-    let mut text = basis.sentence(month);
-    let awaits_prices = follows_bill && park.registry.awaits_utility_prices(month);
-    if basis.is_unstated() && follows_bill || awaits_prices {
-        let remedy = tr!(
-            "Enter the utility's bill with its prices, and bill at those (--price, --pass-on prices)."
-        );
-        text = text.map(|sentence| format!("{sentence} {remedy}"));
-    }
-    if awaits_prices {
-        let doubt = Doubt::blocking_doubt(DoubtCode::OldPrices, text?);
-        return Some(("draft.provisional_prices", doubt));
+    let sentence = basis.sentence(month);
+
+    if basis.is_unstated() || follows_bill && park.registry.awaits_utility_prices(month) {
+        let remedy = if follows_bill {
+            tr!(
+                "Enter the utility's bill with its prices, and bill at those (--price, --pass-on prices)."
+            )
+        } else {
+            tr!(
+                "Enter the month's prices with the utility's bill (--price, --pass-on prices), \
+                 or with wattle registrar tariff set."
+            )
+        };
+        let text = format!("{} {remedy}", sentence?);
+        return Some((
+            "draft.provisional_prices",
+            Doubt::missing(DoubtCode::OldPrices, text),
+        ));
     }
 
     let has_own_prices = follows_bill && utility_lines::recorded(month, park).surcharge.is_none();
     let other_hours = has_own_prices
         .then(|| province::foreign_hours(park.registry, draft.status.last, park.offset()));
-    Some(match (basis, other_hours.flatten()) {
-        (price_basis::FOREIGN_HOURS, _) => question("draft.foreign_hours", text?),
-        (PriceBasis::Unstated { .. }, _) => question("draft.assumed_prices", text?),
-        (_, Some(hours)) => question("draft.foreign_hours", hours),
-        (_, None) => question(OLD_PRICES, text?),
-    })
+    let (code, text) = match other_hours.flatten() {
+        Some(hours) => ("draft.foreign_hours", hours),
+        None => (OLD_PRICES, sentence?),
+    };
+    Some((code, Doubt::mistake(DoubtCode::OldPrices, text)))
 }
 
 /// The draft's year, if it has no calendar although a tariff has holiday prices in that month.

@@ -1,4 +1,4 @@
-//! The one list of a draft's problems, and the one rule for which of them stop a script
+//! The one list of a draft's problems, and the kind of each
 //! (docs/reference/doubts.md).
 
 use crate::directory;
@@ -18,9 +18,12 @@ use wattle_words::shown;
 use super::{Review, Warning, prices};
 use crate::Park;
 use crate::entry::task;
+use crate::first_day::earns_default_feed_in;
+use crate::plan::DoubtKind::{Missing, Mistake, Note};
 use crate::plan::derive::{self, Derived};
 use crate::plan::{
-    DoubtCode, adoption, demand, feed_in, hours, lease, reading_rule, shared_energy, utility_lines,
+    DoubtCode, DoubtKind, adoption, demand, feed_in, hours, lease, reading_rule, shared_energy,
+    utility_lines,
 };
 
 /// A loss of this many times the margin check's limit is more likely a mistake than a policy.
@@ -135,13 +138,14 @@ pub fn problems(
     let mut all = review
         .reconciliation
         .map_or_else(Vec::new, |it| failures(it, draft, park));
-    let mut add = |one: Override, text, (doubt, stops): (DoubtCode, bool)| match all
+    let mut add = |one: Override, text, (doubt, kind): (DoubtCode, DoubtKind)| match all
         .iter_mut()
         .find(|it| it.key == one.code)
     {
         Some(same) => {
-            if stops && !same.stops {
-                (same.text, same.stops) = (text, true);
+            if kind > same.kind {
+                same.text = text;
+                same.kind = kind;
             }
             if !same.overrides.contains(&one) {
                 same.overrides.push(one);
@@ -150,7 +154,7 @@ pub fn problems(
         None => {
             all.push(Warning {
                 key: one.code.clone(),
-                ..warning(one, text, doubt, stops)
+                ..warning(one, text, doubt, kind)
             });
         }
     };
@@ -161,7 +165,10 @@ pub fn problems(
         .iter()
         .filter(|it| it.is_warning() && !is_checked(it, review))
     {
-        let severity = (DoubtCode::DraftWarnings, !draft.has_registers_around(flag));
+        let severity = (
+            DoubtCode::DraftWarnings,
+            DoubtKind::mistake_if(!draft.has_registers_around(flag)),
+        );
         add(
             flag_override(month, flag),
             describe(flag.kind, park.offset()),
@@ -172,10 +179,12 @@ pub fn problems(
     let waiting = unsigned.describe_items(draft, review, park);
     if !waiting.is_empty() {
         let text = waiting.join(&tr!("; "));
+        let is_complete = unsigned.derived_for(draft, review, park).is_empty();
+        let kind = if is_complete { Mistake } else { Missing };
         add(
             of_park("draft.unsigned"),
             text,
-            (DoubtCode::UnsignedChange, true),
+            (DoubtCode::UnsignedChange, kind),
         );
     }
 
@@ -183,42 +192,42 @@ pub fn problems(
         add(
             of_park("draft.reading_day"),
             text,
-            (DoubtCode::UnsignedChange, true),
+            (DoubtCode::UnsignedChange, Mistake),
         );
     }
     if let Some(day) = other_reading_day(draft, review, park) {
         add(
             of_park("draft.other_reading_day"),
             reading_rule::wrong_day_text(day),
-            (DoubtCode::UtilityEnergy, false),
+            (DoubtCode::UtilityEnergy, Note),
         );
     }
     if let Some(text) = wrong_hours(draft, review, park) {
         add(
             of_park("draft.meter_hours"),
             text,
-            (DoubtCode::BandWithoutHours, true),
+            (DoubtCode::BandWithoutHours, Mistake),
         );
     }
     if let Some(text) = assumed_capacity(draft, park) {
         add(
             of_park("draft.assumed_capacity"),
             text,
-            (DoubtCode::AssumedCapacity, true),
+            (DoubtCode::AssumedCapacity, Missing),
         );
     }
     for (meter, text) in adoption::billed_from_zero(draft, park) {
         add(
             Override::new(month, "draft.opening_at_zero", (None, Some(meter)), None),
             text,
-            (DoubtCode::OpeningAtZero, true),
+            (DoubtCode::OpeningAtZero, Mistake),
         );
     }
     for doubt in demand::below_billed_means(draft, park) {
         add(
             of_park("draft.demand_below_mean"),
             doubt.text,
-            (doubt.code, doubt.is_probably_wrong),
+            (doubt.code, doubt.kind),
         );
     }
 
@@ -229,7 +238,7 @@ pub fn problems(
         add(
             of_park("draft.demand_unread"),
             proposals.join(&tr!("; ")),
-            (DoubtCode::DemandBelowMean, false),
+            (DoubtCode::DemandBelowMean, Note),
         );
     }
 
@@ -240,7 +249,7 @@ pub fn problems(
         add(
             of_park("draft.shifted_periods"),
             text,
-            (DoubtCode::UtilityEnergy, false),
+            (DoubtCode::UtilityEnergy, Note),
         );
     }
 
@@ -251,7 +260,10 @@ pub fn problems(
         add(
             of_park("draft.feed_in_price"),
             text,
-            (DoubtCode::FeedInPrice, false),
+            (
+                DoubtCode::FeedInPrice,
+                DoubtKind::mistake_if(has_default_feed_in(draft, park)),
+            ),
         );
     }
 
@@ -260,7 +272,7 @@ pub fn problems(
         add(
             of_park("draft.common_area_unread"),
             unread.join(" "),
-            (DoubtCode::DraftWarnings, true),
+            (DoubtCode::DraftWarnings, Mistake),
         );
     }
 
@@ -268,7 +280,7 @@ pub fn problems(
         add(
             of_park("draft.average_not_priced"),
             text,
-            (DoubtCode::AverageNotPriced, true),
+            (DoubtCode::AverageNotPriced, Missing),
         );
     }
     let is_reported = review
@@ -277,11 +289,7 @@ pub fn problems(
         .is_some();
     for (code, doubt) in prices::doubts(draft, review.reconciliation, park) {
         if code != prices::OLD_PRICES || !is_reported {
-            add(
-                of_park(code),
-                doubt.text,
-                (doubt.code, doubt.is_probably_wrong),
-            );
+            add(of_park(code), doubt.text, (doubt.code, doubt.kind));
         }
     }
 
@@ -293,6 +301,12 @@ pub fn problems(
         );
     }
     all
+}
+
+/// Whether a tenant is paid the feed-in price that setup has assumed.
+fn has_default_feed_in(draft: &DraftMonth, park: Park<'_>) -> bool {
+    let mut tenants = draft.bills.iter().map(|drafted| drafted.bill.participant);
+    tenants.any(|tenant| earns_default_feed_in(tenant, draft.status.month, park))
 }
 
 /// Without edition 9, the days after the reading day would be estimated. A month whose readings an
@@ -381,7 +395,7 @@ fn assumed_capacity(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
     })
 }
 
-fn warning(one: Override, text: String, doubt: DoubtCode, stops: bool) -> Warning {
+fn warning(one: Override, text: String, doubt: DoubtCode, kind: DoubtKind) -> Warning {
     let participant = one.participant.unwrap_or_default();
     let meter = one.meter.unwrap_or_default();
     Warning {
@@ -393,7 +407,7 @@ fn warning(one: Override, text: String, doubt: DoubtCode, stops: bool) -> Warnin
         ),
         text,
         reason: one.reason.clone(),
-        stops,
+        kind,
         doubt,
         overrides: vec![one],
     }
@@ -406,7 +420,7 @@ fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<War
             bill.to_override(own.month),
             report.bill_failure(bill),
             DoubtCode::FailedChecks,
-            true,
+            Mistake,
         )
     });
 
@@ -421,7 +435,7 @@ fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<War
             one,
             report.failure(check),
             DoubtCode::FailedChecks,
-            is_flagged || is_probably_misbilled(check),
+            DoubtKind::mistake_if(is_flagged || is_probably_misbilled(check)),
         )
     });
     let excesses = report.excesses().into_iter().map(|(tenant, excess, text)| {
@@ -431,7 +445,7 @@ fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<War
             (Some(tenant), None),
             Some(excess.0),
         );
-        warning(one, text, DoubtCode::FailedChecks, false)
+        warning(one, text, DoubtCode::FailedChecks, Note)
     });
 
     let mut kinds: Vec<Warning> = Vec::new();
@@ -440,8 +454,9 @@ fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<War
             kinds.push(new);
             continue;
         };
-        if new.stops && !same.stops {
-            (same.text, same.stops) = (new.text, true);
+        if new.kind > same.kind {
+            same.text = new.text;
+            same.kind = new.kind;
         }
         if new.reason != same.reason {
             same.reason.clear();

@@ -23,7 +23,7 @@ use crate::plan::lease::{self, LeasePlanner, LeasePricing};
 use crate::plan::{Plan, Refusal, demand, derive, reading, shared_energy};
 use crate::readings::Converted;
 use crate::readings::demand::{DemandRegister, Status};
-use crate::records::{LedgerRecords, registry_of};
+use crate::records::{LedgerRecords, LogInputs, registry_of};
 use crate::{Park, Records as _, review};
 
 /// The current and pending registrations, which a closed month's copy may lack.
@@ -149,7 +149,7 @@ impl WorkingCopy {
     }
 
     pub(super) fn records(&self) -> LedgerRecords<'_> {
-        LedgerRecords::new(self.rehearsal.ledger(), self.park())
+        LedgerRecords::new(self.rehearsal.ledger(), self.park(), LogInputs::none())
     }
 
     /// Performs actions, backdated where they have a date, and adds them to the plan.

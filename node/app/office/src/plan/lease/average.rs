@@ -260,7 +260,7 @@ fn charge_doubt(charge: Money, bill: &UtilityBill, exports: Money) -> Option<Dou
         shown::money(all)
     );
     (!(all * ENERGY_PERCENT_MIN / 100..=all).contains(&charge.0.into()))
-        .then(|| Doubt::blocking_doubt(DoubtCode::UtilityAmount, text))
+        .then(|| Doubt::mistake(DoubtCode::UtilityAmount, text))
 }
 
 fn names(points: &BTreeSet<PointId>) -> String {

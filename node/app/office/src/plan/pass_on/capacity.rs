@@ -182,7 +182,7 @@ fn exempt_assumed(month: LocalMonth, plan: &mut Plan, park: Park<'_>) -> Result<
         Vec::from_iter(names).join(&tr!(", "))
     );
     plan.doubts
-        .push(Doubt::blocking_doubt(DoubtCode::AssumedCapacity, text));
+        .push(Doubt::mistake(DoubtCode::AssumedCapacity, text));
     Ok(())
 }
 

@@ -200,7 +200,7 @@ fn remainder_doubt(bill: &ChosenBill<'_>) -> Option<Doubt> {
              each band, enter their sum, such as 0.4517+0.1263",
             shown::money(remainder)
         );
-        Doubt::question(DoubtCode::UtilityPrice, text)
+        Doubt::mistake(DoubtCode::UtilityPrice, text)
     })
 }
 

@@ -5,6 +5,7 @@ use wattle_formats::event::Action;
 use wattle_formats::record::{HandReadPool, ReadingRule};
 use wattle_office::bills::BillList;
 use wattle_office::plan::DoubtCode;
+use wattle_office::plan::DoubtKind;
 use wattle_reports::overcharge::PeriodExcess;
 use wattle_reports::trading::has_sellers;
 
@@ -103,7 +104,7 @@ fn landlords_hand_read_roof_makes_a_market_only_once_it_joins_the_pool() {
 }
 
 #[test]
-fn payment_well_above_the_debt_and_the_draft_is_doubted_without_stopping_a_script() {
+fn payment_well_above_the_debt_and_the_draft_is_a_mistake_if_typed_and_held_in_a_statement() {
     let mut office = park();
     office.upload_sheet(
         "2026年10月\n租户,上月读数,本月读数,单价\n甲,0,11000,1\n",
@@ -116,7 +117,7 @@ fn payment_well_above_the_debt_and_the_draft_is_doubted_without_stopping_a_scrip
             format!("participant=1&amount={amount}&date=2026-11-02&reference=A1&step=review");
         let fields = wattle_office::Fields::decode(query.as_bytes());
         let mut records = desk.records();
-        records.drafts = &drafts;
+        records.log.drafts = &drafts;
         let form = wattle_office::entry::payment::check(
             &desk.customers,
             &fields,
@@ -128,7 +129,7 @@ fn payment_well_above_the_debt_and_the_draft_is_doubted_without_stopping_a_scrip
     assert_eq!(doubts("11500"), []);
     let raised = doubts("25237");
     assert!(
-        raised[0].code == DoubtCode::PaymentAboveDebt && !raised[0].is_probably_wrong,
+        raised[0].code == DoubtCode::PaymentAboveDebt && raised[0].kind == DoubtKind::Mistake,
         "{raised:?}"
     );
 
@@ -143,11 +144,21 @@ fn payment_well_above_the_debt_and_the_draft_is_doubted_without_stopping_a_scrip
         &Default::default(),
         today,
     );
-    let plan = wattle_office::bank::plan_against_debts(&rows, &customers, today);
-    assert_eq!(plan.actions.len(), 1);
-    assert!(
-        plan.doubts[0].text.ends_with("--part 2=11000.00"),
-        "{:?}",
-        plan.doubts
+    assert_eq!(wattle_office::bank::plan(&rows).actions, []);
+    let missing = rows[0].missing_fact().unwrap();
+    assert!(missing.text.contains("--part 2=11000.00"), "{missing:?}");
+
+    // Naming the payer does not say how much is for electricity.
+    let assigned = wattle_office::bank::Assigned::from([(2, rows[0].participant)]);
+    let mut rows = wattle_office::bank::rows(&statement.transactions, &customers, &assigned, today);
+    assert_eq!(rows[0].missing_fact(), Some(missing));
+    let all = rows[0].amount;
+    wattle_office::bank::split(&mut rows[0], all).unwrap();
+    assert_eq!(
+        (
+            rows[0].remark.as_ref(),
+            wattle_office::bank::plan(&rows).actions.len()
+        ),
+        (None, 1)
     );
 }

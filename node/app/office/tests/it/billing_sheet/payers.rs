@@ -3,7 +3,7 @@
 use super::super::bills::{Random, seeds};
 use super::super::office::Office;
 use super::workbook::workbook;
-use super::{Uploaded, park, table};
+use super::{park, table};
 
 const HEADER: &str = "2026年10月电费表\n房号,租户,表号,上月读数,本月读数,单价,金额";
 const FOUNDRY: &str = "A101,铸件厂,K1,0,1000,1,1000";
@@ -61,8 +61,17 @@ fn sheet(rows: &str) -> String {
     format!("{HEADER}\n{FOUNDRY}\n{rows}\n")
 }
 
-fn scripted(office: &mut Office, file: &str, answers: &[&str]) -> Uploaded {
-    office.import_sheet(file.as_bytes(), answers, true)
+/// Imports a sheet with the first answer that a command offers. Returns what the command had said.
+fn with_likeliest_payer(office: &mut Office, file: &str) -> String {
+    let said = office
+        .clone()
+        .upload_sheet(file, &[])
+        .missing_facts
+        .remove(0);
+    let first = said.split("--as ").nth(1).unwrap();
+    let answer = first.trim_end_matches(" or ").trim_matches(['\'', '"']);
+    assert_eq!(office.upload_sheet(file, &[answer]).missing_facts, [""; 0]);
+    said
 }
 
 /// October's bills, without those of the tenants who have lost their only meter.
@@ -99,16 +108,15 @@ fn page_bills_nobody_for_an_unclear_row_until_it_is_answered() {
 }
 
 #[test]
-fn script_is_warned_of_its_guess_and_the_answer_corrects_the_recorded_bills() {
+fn command_offers_the_answers_and_a_second_one_corrects_the_recorded_bills() {
     for (rows, answer, expected) in CASES {
         let mut office = park();
-        let guessed = scripted(&mut office, &sheet(rows), &[]);
-        assert_eq!(guessed.raised, [""; 0], "{rows}");
-        let is_offered = guessed.guesses[0].contains(&wattle_words::shown::option("as", answer));
-        assert!(is_offered || answer.contains("with:"), "{guessed:?}");
+        let said = with_likeliest_payer(&mut office, &sheet(rows));
+        let is_offered = said.contains(&wattle_words::shown::option("as", answer));
+        assert!(is_offered || answer.contains("with:"), "{said}");
 
-        let answered = scripted(&mut office, &sheet(rows), &[answer]);
-        assert_eq!(answered.guesses, [""; 0], "{rows}");
+        let answered = office.upload_sheet(&sheet(rows), &[answer]);
+        assert_eq!(answered.missing_facts, [""; 0], "{rows}");
         assert_eq!(bills(&office), expected, "{rows}: {answered:?}");
         assert_eq!(office.compare(&answered).counts().1, 0, "{rows}");
     }
@@ -174,9 +182,20 @@ fn partial_name_is_a_question() {
         "{raised:?}"
     );
 
-    assert!(scripted(&mut office, &file, &[]).guesses[0].contains("--as row:K1=successor"));
-    scripted(&mut office, &file, &["row:K1=successor"]);
+    assert!(with_likeliest_payer(&mut office, &file).contains("--as row:K1=successor"));
+    office.upload_sheet(&file, &["row:K1=successor"]);
     assert_eq!(office.bills("2026-11"), ["王伟 0.00", "王伟东 1,100.00"]);
+}
+
+#[test]
+fn charged_row_without_a_previous_reading_waits_for_it() {
+    let mut office = park();
+    let asked = office.upload_sheet(&sheet("B1,印刷厂,K2,,420,1,120"), &[]);
+    assert!(asked.raised[0].contains("no previous reading"), "{asked:?}");
+
+    let stated = office.upload_sheet(&sheet("B1,印刷厂,K2,300,420,1,120"), &[]);
+    assert_eq!(stated.raised, [""; 0]);
+    assert_eq!(bills(&office), ["铸件厂 1,000.00", "印刷厂 120.00"]);
 }
 
 #[test]
@@ -193,21 +212,21 @@ fn building_is_not_taken_for_the_tenant_of_its_rooms() {
 fn merged_name_needs_no_answer_and_a_hidden_row_does() {
     let rows = "A102,,K2,0,300,1,300\n!B1,旧租户,K3,0,700,1,700\n合计,,,,,,1300";
     let file = workbook(&[sheet(rows)], Some("B3:B4"));
-    let asked = park().import_sheet(&file, &[], false).raised;
+    let asked = park().import_sheet(&file, &[]).raised;
     assert!(
         asked.len() == 1 && asked[0].contains("旧租户 is hidden"),
         "{asked:?}"
     );
 
     let mut office = park();
-    let guessed = office.import_sheet(&file, &[], true);
+    let guessed = office.import_sheet(&file, &[]);
     let failures = office.compare(&guessed).failures().concat();
     assert!(
         failures.contains("2,000.00 CNY, but the total in line 6 is 1,300.00"),
         "{failures}"
     );
 
-    let answered = office.import_sheet(&file, &["row:K3=omitted"], true);
+    let answered = office.import_sheet(&file, &["row:K3=omitted"]);
     assert_eq!(bills(&office), ["铸件厂 1,300.00"]);
     assert_eq!(office.compare(&answered).failures(), [""; 0]);
     assert_eq!(office.oldest_draft().1.energy.net_use.0, 1_300_000);
@@ -318,23 +337,21 @@ fn random_rows_reach_their_true_payers_or_a_question() {
 
         let file = sheet(&rows.join("\n"));
         let answers = Vec::from_iter(answers.iter().map(String::as_str));
-        for is_scripted in [false, true] {
-            let mut office = park();
-            let first = office.import_sheet(file.as_bytes(), &[], is_scripted);
-            let asked = first.raised.iter().chain(&first.guesses);
-            assert!(asked.count() >= answers.len().min(1), "{file}");
+        let mut office = park();
+        let first = office.import_sheet(file.as_bytes(), &[]);
+        let asked = first.missing_facts.iter();
+        assert!(asked.count() >= answers.len().min(1), "{file}");
 
-            let second = office.import_sheet(file.as_bytes(), &answers, is_scripted);
-            let billed = bills(&office).into_iter().map(|bill| {
-                let (name, total) = bill.rsplit_once(' ').unwrap();
-                (
-                    name.to_owned(),
-                    total.replace(',', "").parse::<f64>().unwrap(),
-                )
-            });
-            let billed = std::collections::BTreeMap::from_iter(billed);
-            assert_eq!(billed, truth, "seed {seed}\n{file}{answers:?}\n{second:?}");
-        }
+        let second = office.import_sheet(file.as_bytes(), &answers);
+        let billed = bills(&office).into_iter().map(|bill| {
+            let (name, total) = bill.rsplit_once(' ').unwrap();
+            (
+                name.to_owned(),
+                total.replace(',', "").parse::<f64>().unwrap(),
+            )
+        });
+        let billed = std::collections::BTreeMap::from_iter(billed);
+        assert_eq!(billed, truth, "seed {seed}\n{file}{answers:?}\n{second:?}");
     }
 }
 

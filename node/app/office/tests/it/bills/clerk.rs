@@ -14,6 +14,8 @@ use wattle_market::tariff::{Band, BandPrice, BandRange, Tariff};
 use wattle_market::units::WattHours;
 use wattle_office::Records;
 use wattle_office::entry::task;
+use wattle_office::plan::DoubtCode;
+use wattle_office::plan::DoubtKind;
 use wattle_office::plan::Plan;
 use wattle_office::plan::prices::Prices;
 use wattle_office::plan::reading::{self, ReadingRequest};
@@ -314,7 +316,16 @@ impl<'a> Clerk<'a> {
             .office
             .at_counter(|park, records| review(plan(park, records), park, records));
         let reviewed = reviewed.unwrap();
-        let stops = reviewed.doubts().iter().find(|it| it.is_probably_wrong);
+        // A reading rightly raises this doubt after the list has had a wrong move-out.
+        let is_misled = self
+            .mistakes
+            .iter()
+            .any(|it| it.kind == EntryMistake::MoveOut);
+        let mut doubts = reviewed
+            .doubts()
+            .iter()
+            .filter(|it| it.kind == DoubtKind::Mistake);
+        let stops = doubts.find(|it| !is_misled || it.code != DoubtCode::MoveOutUnread);
         assert_eq!(stops, None, "a correct input stops a script");
         self.office.sign(&reviewed);
     }

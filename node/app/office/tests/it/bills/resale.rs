@@ -120,8 +120,8 @@ fn metered_at(tenants: &[Tenant], factors: [f64; 2]) -> Office {
     for prices in tariff(factors) {
         office.submit(prices.action(first));
     }
-    let mut list = "participant,building,connection,meter,asset,mode,profile,fixed price,\
-                    average uplift,fee,windows,peak (kWh),valley (kWh)\n"
+    let mut list = "participant,building,connection,meter,asset,register (kWh),mode,profile,\
+                    fixed price,average uplift,fee,windows,peak (kWh),valley (kWh)\n"
         .to_owned();
     let mut sheet = "资产编号,抄表时间,总示数(kWh),峰(kWh),谷(kWh)\n".to_owned();
     for (index, it) in tenants.iter().enumerate() {
@@ -139,7 +139,7 @@ fn metered_at(tenants: &[Tenant], factors: [f64; 2]) -> Office {
             }
         };
         list += &format!(
-            "t{index},1,900kW,load,T{index},{mode},{},{windows}\n",
+            "t{index},1,900kW,load,T{index},0,{mode},{},{windows}\n",
             it.lease
         );
     }

@@ -153,9 +153,9 @@ impl<'a> Clerk<'a> {
 
         // The ledger rejects energy above a meter's rating, so a cheat would register a high one.
         let rated = |line: &str| match line {
-            _ if line.starts_with("participant,") => format!("{line},rated\n"),
-            _ if line.contains(",PV0,") => format!("{line},50MW\n"),
-            _ => format!("{line},\n"),
+            _ if line.starts_with("participant,") => format!("{line},rated,register (kWh)\n"),
+            _ if line.contains(",PV0,") => format!("{line},50MW,0\n"),
+            _ => format!("{line},,0\n"),
         };
         let list = String::from_iter(list.lines().map(rated));
         clerk

@@ -8,6 +8,7 @@ use wattle_formats::event::Action;
 use wattle_formats::record::{HandReadPool, ReadingRule, Record};
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
+use wattle_office::plan::DoubtKind;
 use wattle_office::plan::prices::Prices;
 use wattle_office::plan::{DoubtCode, demand};
 use wattle_office::records::Notices;
@@ -575,5 +576,6 @@ fn a_feed_in_price_above_the_utilitys_names_the_landlords_loss() {
             && doubt.text.contains("--feed-in 0.25"),
         "{doubt:?}"
     );
-    assert!(!doubt.is_probably_wrong);
+    // Nobody has replaced the feed-in price that setup assumed.
+    assert_eq!(doubt.kind, DoubtKind::Mistake);
 }

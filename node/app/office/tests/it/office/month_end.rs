@@ -1,22 +1,60 @@
 //! What a clerk opens before an approval: the checklist, the draft with its bills, and the planner.
 
+use futures::FutureExt as _;
 use wattle_client::api::DraftMonth;
 use wattle_client::api::{BackupStatus, Draft, Extent};
+use wattle_client::api::{Days, SettledLine};
 use wattle_formats::edition::EDITIONS;
 use wattle_formats::event::Action;
+use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::LocalMonth;
 use wattle_office::Fields;
 use wattle_office::checklist::Month;
 use wattle_office::plan::Doubt;
-use wattle_office::plan::documents::BillSource;
+use wattle_office::plan::documents::{self, Detail, UnbalancedBill, Usage};
 use wattle_office::plan::gap_profile::GapProfiles;
 use wattle_office::plan::{approval, derive};
 use wattle_office::records::{reconcile_drafts, status_of};
+use wattle_office::{Park, Period};
 use wattle_pages::office::checklist::Checklist;
 use wattle_pages::office::draft::{Drafted, render};
+use wattle_reports::account::Customer;
 use wattle_reports::checks::draft;
+use wattle_reports::invoice::Bill;
 
 use super::Office;
+
+/// A draft's amounts depend on no usage besides its own.
+struct NoUsage;
+
+impl Usage for NoUsage {
+    type Error = UnbalancedBill;
+
+    async fn lines(&self, _: ParticipantId, _: Period) -> Result<Vec<SettledLine>, UnbalancedBill> {
+        unreachable!("a draft has its quantities")
+    }
+
+    async fn days(&self, _: ParticipantId, _: Period) -> Result<Days, UnbalancedBill> {
+        unreachable!("only the totals are asked for")
+    }
+}
+
+/// The customers' draft bills.
+pub(super) fn drafts(
+    customers: &[Customer],
+    month: LocalMonth,
+    draft: &Draft,
+    park: Park<'_>,
+) -> Vec<Bill> {
+    let bills = documents::bills(
+        customers,
+        (month, Some(draft)),
+        Detail::Totals,
+        &NoUsage,
+        park,
+    );
+    bills.now_or_never().unwrap().unwrap()
+}
 
 impl Office {
     /// Opens the pages of every open month, and plans its approval, none of which may panic.
@@ -59,12 +97,11 @@ impl Office {
                 (review, unsigned),
                 customers,
                 &fields,
+                &desk.records(),
                 park,
             );
-            for customer in customers {
-                let source = BillSource::select(customer, month, Some(&draft), park);
-                let bill = source.and_then(|source| source.bill(None, park));
-                let _ = bill.map(|bill| (bill.readings(), bill.remarks(), bill.details()));
+            for bill in drafts(customers, month, &draft, park) {
+                let _ = (bill.readings(), bill.remarks(), bill.details());
             }
 
             let warnings = approval::problems(open, review, unsigned, park);

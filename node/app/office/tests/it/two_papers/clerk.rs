@@ -294,17 +294,13 @@ impl<'a> Clerk<'a> {
             self.state_reading_day(&file, &answers);
         }
         if let Some(answer) = &answer {
-            let asked = self
-                .office
-                .clone()
-                .import_sheet(&file, &answers, false)
-                .raised;
+            let asked = self.office.clone().import_sheet(&file, &answers).raised;
             let is_asked = |text: &String| text.ends_with("Who is billed for this row?");
             assert!(asked.iter().any(is_asked), "{shape:?}: {asked:?}");
             answers.push(answer);
         }
 
-        let uploaded = self.office.import_sheet(&file, &answers, false);
+        let uploaded = self.office.import_sheet(&file, &answers);
         if month == 0 {
             let asks_for_main = |note: &String| note.contains("Add the main meter's row");
             let is_asked = uploaded.notes.iter().any(asks_for_main);
@@ -315,7 +311,7 @@ impl<'a> Clerk<'a> {
 
     /// Follows the preview's remedy, if it takes the 28th for the end of February.
     fn state_reading_day(&mut self, file: &[u8], answers: &[&str]) {
-        let notes = self.office.clone().import_sheet(file, answers, false).notes;
+        let notes = self.office.clone().import_sheet(file, answers).notes;
         if notes.iter().any(|note| note.ends_with("--reading-day 28")) {
             self.office.submit(Record::of_reading_day(28));
             set_reading_day(&mut self.office, 28);

@@ -6,6 +6,7 @@
 use wattle_defaults::province::Province;
 use wattle_market::calendar::DayKind;
 use wattle_office::plan::DoubtCode;
+use wattle_office::plan::DoubtKind;
 use wattle_office::review::Reviewed;
 
 use super::super::office::{Office, at};
@@ -63,7 +64,7 @@ fn bill(office: &Office, month: &str, hours: &str, deep_kwh: u32) -> Reviewed {
 fn misplaced(reviewed: &Reviewed) -> Option<&str> {
     let mut doubts = reviewed.doubts().iter();
     let doubt = doubts.find(|doubt| doubt.code == DoubtCode::MisplacedEnergy)?;
-    assert!(doubt.is_probably_wrong);
+    assert!(doubt.kind == DoubtKind::Mistake);
     Some(&doubt.text)
 }
 
@@ -106,7 +107,9 @@ fn misplaced_energy_is_stated_with_its_amount_and_stops_the_approval() {
 
     office.sign(&reviewed);
     let warnings = office.desk().warnings("2026-10");
-    let mut stops = warnings.iter().filter(|warning| warning.stops);
+    let mut stops = warnings
+        .iter()
+        .filter(|warning| warning.kind != wattle_office::plan::DoubtKind::Note);
     assert!(stops.any(|warning| warning.code == "draft.misplaced_energy"));
 }
 

@@ -5,15 +5,16 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_market::units::Money;
-use wattle_office::bank::{self, Row, Status, plan, total};
+use wattle_office::bank::{Row, Status, plan, total};
 use wattle_office::entry::payment::tenants;
 use wattle_office::review::review;
 use wattle_office::upload::{Kind, Parsed};
-use wattle_office::{FetchedRecords, Fields, Park};
+use wattle_office::{Fields, Park, Records};
 use wattle_reports::account::Customer;
 use wattle_words::shown;
 
 use super::{Preview, Signable, answers, chooser};
+use crate::doubts;
 use crate::office::{name, sentence};
 use crate::ui::{self, Tone};
 
@@ -23,6 +24,7 @@ pub fn bank(
     rows: &[Row],
     customers: &[Customer],
     fields: &Fields,
+    records: &dyn Records,
     park: Park<'_>,
 ) -> Markup {
     let count = |status| {
@@ -36,11 +38,10 @@ pub fn bank(
         .iter()
         .map(|it| (it.line, &it.memo))
         .collect();
-    let reviewed = review(plan(rows), park, &FetchedRecords::of_customers(customers))
+    let reviewed = review(plan(rows), park, records)
         .expect("the rows have been compared with earlier payments");
     let new = rows.iter().filter(|row| row.deposit().is_some());
     let lines = new.map(|row| tr!("line {}", row.line));
-    let due = |row| bank::lower_amount_due(row, customers, park.today());
     let preview = Preview {
         kind: Kind::Bank,
         figures: vec![
@@ -53,14 +54,14 @@ pub fn bank(
         questions: html! {},
         rows: rows
             .iter()
-            .map(|row| item(row, memos[&row.line], due(row), fields, park))
+            .map(|row| item(row, memos[&row.line], fields, park))
             .collect(),
         choices: tenants(customers),
     };
     preview.render(file, fields)
 }
 
-fn item(row: &Row, memo: &str, due: Option<Money>, fields: &Fields, park: Park<'_>) -> Markup {
+fn item(row: &Row, memo: &str, fields: &Fields, park: Park<'_>) -> Markup {
     let (id, tone, status) = match row.status {
         Status::New | Status::Recorded => ("new", Tone::Good, tr!("Ready to import")),
         Status::Duplicate => ("known", Tone::Neutral, tr!("Already recorded")),
@@ -70,6 +71,7 @@ fn item(row: &Row, memo: &str, due: Option<Money>, fields: &Fields, park: Park<'
         Status::Conflict => ("open", Tone::Warn, tr!("Needs a decision")),
     };
     let field = format!("line:{}", row.line);
+    let yuan = |money: Money| shown::fixed(money.0 / Money::FEN.0, 2);
     let line = tr!("line {}", row.line);
     let tenant = row.participant.and_then(|id| park.name(id));
     // A doubtful match has to be chosen explicitly.
@@ -84,23 +86,23 @@ fn item(row: &Row, memo: &str, due: Option<Money>, fields: &Fields, park: Park<'
             span { (name(tenant.unwrap_or_default())) }
         } @else { (chooser(&field, &line, current, fields)) }
         (ui::badge(tone, &status))
-        @if let Some(remark) = &row.remark { p.full.text-warn { (sentence(remark)) } }
-        @if let Some(due) = due { p.full.text-warn data-above-due {
-            (sentence(&bank::above_due_text(row.amount.0.into(), due.0.into())))
-        } }
+        @if let Some(remark) = &row.remark {
+            @let remark = html! { p.full.text-warn { (sentence(remark)) } };
+            (row.missing_fact().map_or_else(|| remark.clone(), |it| doubts::marked(&it, &remark)))
+        }
         @let part = format!("part:{}", row.line);
-        @let can_split = row.held || due.is_some() || fields.get(&part).is_some();
-        @if let Some(id) = row.participant.filter(|_| can_split) {
+        @let can_split = row.held || fields.get(&part).is_some();
+        @if row.participant.is_some() && can_split {
             div.full.choices {
+                label {
+                    (tr!("Part for electricity, in CNY"))
+                    input name=(part) inputmode="decimal" value=[fields.get(&part)]
+                        placeholder=[row.due.map(yuan)];
+                }
                 @if row.held { label.check {
-                    input type="checkbox" name=(field) value=(id);
+                    input type="checkbox" name=(part) value=(yuan(row.amount));
                     (tr!("Record all of it for electricity"))
                 } }
-                label {
-                    (tr!("Or only this part, in CNY"))
-                    input name=(part) inputmode="decimal" value=[fields.get(&part)]
-                        placeholder=[due.map(|due| shown::fixed(due.0 / 10_000_000, 2))];
-                }
                 (answers::apply())
             }
         }

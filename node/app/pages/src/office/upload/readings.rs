@@ -7,12 +7,14 @@ use tr::tr;
 use wattle_formats::registration::MeterId;
 use wattle_office::directory::ListedMeter;
 use wattle_office::review::Reviewed;
+use wattle_office::review::{Confirmed, unconfirmed};
 use wattle_office::upload::readings::Row;
 use wattle_office::upload::{Kind, Parsed};
 use wattle_office::{Fields, Park};
 use wattle_words::shown;
 
 use super::{Preview, Signable, answers, chooser};
+use crate::doubts::{self, Checkbox};
 use crate::office::{message, name, sentence};
 use crate::ui::{self, Tone};
 
@@ -100,6 +102,7 @@ fn item(row: &Row, meter: Option<&ListedMeter>, fields: &Fields, park: Park<'_>)
 pub(super) fn remarks(row: &Row, fields: &Fields) -> Markup {
     let [keep, reason, checked] =
         ["keep", "reason", "checked"].map(|it| format!("{it}:{}", row.title));
+    let is_checked = unconfirmed(&row.doubts, Confirmed::in_field(fields.get(&checked))).is_empty();
     let counts = row.counts;
     let outside = (counts.too_old + counts.to_come > 0 && row.stop.is_none()).then(|| {
         tr!(
@@ -112,10 +115,9 @@ pub(super) fn remarks(row: &Row, fields: &Fields) -> Markup {
         @for it in row.stop.iter().chain(&row.warnings) {
             p.full.text-warn { (sentence(&it.text)) }
         }
-        @for doubt in &row.doubts { label.full.check data-doubt=(doubt.code.name()) {
-            input type="checkbox" name=(checked) checked[fields.get(&checked).is_some()];
-            (tr!("I have checked these values, and they are correct."))
-        } }
+        // The row's stop or warnings have the texts.
+        @for doubt in &row.doubts { (doubts::marked(doubt, &html! {})) }
+        (doubts::confirmation(&checked, &row.doubts, Checkbox::Optional { is_checked }))
         @for note in row.notes.iter().chain(&outside) { p.full.soft { (sentence(note)) } }
         @if row.can_keep { div.full.choices {
             label.check {

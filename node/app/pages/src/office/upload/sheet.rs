@@ -14,6 +14,7 @@ use wattle_office::{Fields, Park, directory};
 use wattle_words::text::one_line;
 
 use super::{Signable, answers, figures, grid, picker};
+use crate::doubts;
 use crate::frame::Content;
 use crate::office::{TASK, collapsible_list, facts, message, meters, name, sentence};
 use crate::ui::Tone;
@@ -216,6 +217,7 @@ fn summary(planned: Planned<'_>) -> Markup {
         data-amounts=[amounts.as_ref().map(SheetAmounts::to_json)] {
         h2 { (tr!("Sheet for {0}, read at {1}", month, conversion.read_at_text())) }
         (figures(&counts))
+        @for doubt in conversion.missing_facts() { (doubts::marked(&doubt, &html! {})) }
         @for note in conversion.notes.iter().chain(&step.plan.notes) { p.soft { (sentence(note)) } }
         @if let Some(problem) = &step.problem {
             div data-stop { (message(Tone::Bad, problem)) }

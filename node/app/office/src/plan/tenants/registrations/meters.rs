@@ -273,11 +273,11 @@ impl<'a> Plan<'a> {
         if line.register.is_none() && is_periodic.unwrap_or(line.is_kind_assumed) {
             let text = tr!(
                 "line {0}: meter {1} has no opening register, so its first reading would be \
-                 billed in full. Enter the register, or 0 for a new meter.",
+                 billed in full. Enter it in the column register, or 0 for a new meter.",
                 line.line,
                 meter
             );
-            let doubt = Doubt::question(DoubtCode::OpeningAtZero, text);
+            let doubt = Doubt::missing(DoubtCode::OpeningAtZero, text);
             self.work.plan.doubts.push(doubt);
         }
     }
@@ -561,7 +561,7 @@ impl<'a> Plan<'a> {
                 return Err(Refusal::new(
                     tr!("the time-of-use registers do not add up to the total"),
                     tr!(
-                        "correct them, or clear them and use wattle metering read --allow-mismatch"
+                        "correct them, or clear them and use wattle metering read --yes=band_mismatch"
                     ),
                 ));
             }

@@ -110,6 +110,12 @@ impl Clerk<'_> {
         }
         let answers = adoption::Answers {
             openings,
+            ratios: BTreeMap::from_iter(offers.iter().map(|offer| {
+                (
+                    offer.meter,
+                    park.installed(offer.meter).unwrap().ratio(park.now),
+                )
+            })),
             ..adoption::Answers::default()
         };
         let plan = adoption::plan(&offers, &answers, park, &desk.records());
