@@ -446,6 +446,9 @@ class Life:
     def approve(self, month: str) -> None:
         print(f"{self.local_time()} approve {month}", flush=True)
         self.estate.seal()
+        # The park bills at the utility's prices, so that it cannot approve a month without them.
+        bill = f"--month {month} --imported 20000kWh --purchases 15000 --reference {month}"
+        self.script(f"treasurer bill record {bill} --price peak=1.10,flat=0.70,valley=0.45 --yes")
         self.script(f"billing approve --month {month} --yes --reason agreed")
         self.plan(self.estate.now + 74 * HOUR_MS, partial(self.audit, month))
 

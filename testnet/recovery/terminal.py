@@ -56,8 +56,8 @@ class Terminal:
         time.sleep(0.2)
         os.write(self.keyboard, f"{line}\n".encode())
 
-    def converse(self, replies: dict[str, str]) -> str:
-        """Answers each question that a pattern finds, in any order, until the command succeeds."""
+    def converse(self, replies: dict[str, str], code: int = 0) -> str:
+        """Answers each question that a pattern finds, in any order, until the command ends."""
 
         def has_ended() -> bool:
             is_open = self.read()
@@ -71,7 +71,7 @@ class Terminal:
             until("the last question", has_ended)
         except TimeoutError as error:
             raise TimeoutError(f"{error} in:\n{self.text()}") from None
-        return self.finish()
+        return self.finish(code)
 
     def finish(self, code: int = 0) -> str:
         """Waits for the command's end, and returns its screen."""

@@ -14,6 +14,8 @@ from truth import MONTHS, TIMES, negative, positive, stamp
 from node import Node
 
 DAY = 96
+# The hand-read meters start at 0, which the ledger cannot tell from a missing opening register.
+NEW_METERS = "--yes=opening_at_zero"
 WINDOWS = "valley=00:00-06:00 peak=08:00-11:00 peak=18:00-19:00 sharp=19:00-21:00 谷=22:00-24:00"
 LANDLORD = "park-operator"
 
@@ -116,6 +118,7 @@ class Office(Node):
                 row |= {"资产编号": asset, "倍率": meter.registered_ratio or meter.ratio}
                 row |= {"上级电表": meter.parent, "抄表方式": "periodic" if meter.profile else ""}
                 row |= {"负荷曲线": meter.profile, "分时时段": WINDOWS * meter.has_bands}
+                row["表底"] = "0kWh" * bool(meter.profile)
             rows.append(row)
         return self.table("tenants.csv", rows)
 
@@ -171,11 +174,12 @@ class Office(Node):
         return {"表号": self.meter_id(asset), "抄表时间": stamp(at), **row}
 
     def enter_read(self, asset: str, at: int) -> None:
-        self.run(f"reading import {self.table('sheet.csv', [self.hand_read(asset, at)])}")
+        sheet = self.table("sheet.csv", [self.hand_read(asset, at)])
+        self.run(f"reading import {sheet} {NEW_METERS}")
 
     def import_readings(self, until: int, mixed_up: dict[str, str] | None = None) -> None:
         """Imports all new readings with one command."""
-        self.run(f"reading import {' '.join(self.reading_files(until, mixed_up))}")
+        self.run(f"reading import {' '.join(self.reading_files(until, mixed_up))} {NEW_METERS}")
 
     def reading_files(self, until: int, mixed_up: dict[str, str] | None = None) -> list[str]:
         period, self.read_until = range(self.read_until, until), until

@@ -115,13 +115,13 @@ def found(park: Node, case: Case) -> list[Meter]:
     meters = case.meters + [Meter("park-operator", *it, profile) for it in main]
 
     plants = {it.owner for it in meters if it.kind == "generation"}
-    rows = ["participant,building,connection,generation,meter,asset,mode,profile"]
+    rows = ["participant,building,connection,generation,meter,asset,register,mode,profile"]
     buildings = list(dict.fromkeys(it.owner for it in meters))
     for it in meters:
         point = f"{buildings.index(it.owner) + 1},500kW,{'400kW' * (it.owner in plants)}"
         mode = "periodic" if it.profile else "interval"
         where = ",1MW," if "main" in it.kind else point
-        rows.append(f"{it.owner},{where},{it.kind},{it.asset},{mode},{it.profile}")
+        rows.append(f"{it.owner},{where},{it.kind},{it.asset},0kWh,{mode},{it.profile}")
 
     since = f"--from {stamp(PERIOD.start)} --yes"
     park.start(park.now)

@@ -17,12 +17,12 @@ PRICES = "sharp=1.21726875,peak=1.05566875,flat=0.67876875,valley=0.30196875,dee
 FACTOR = 0.6191
 FEED_IN = {"OWN": 0.3949, "NEW": 0.225}
 TENANTS = [
-    "participant,building,connection,generation,meter,asset,mode,profile,feed-in price",
-    "mill,1,300kW,,load,MILL,interval,,",
-    "shop,2,50kW,,load,SHOP,periodic,flat,",
-    "investor,3,200kW,200kW,generation,NEW,periodic,daylight,0.225",
-    "park-operator,4,200kW,200kW,generation,OWN,interval,,",
-    "park-operator,,1MW,,main-import,MAIN,periodic,flat,",
+    "participant,building,connection,generation,meter,asset,mode,profile,feed-in price,register",
+    "mill,1,300kW,,load,MILL,interval,,,",
+    "shop,2,50kW,,load,SHOP,periodic,flat,,0kWh",
+    "investor,3,200kW,200kW,generation,NEW,periodic,daylight,0.225,0kWh",
+    "park-operator,4,200kW,200kW,generation,OWN,interval,,,",
+    "park-operator,,1MW,,main-import,MAIN,periodic,flat,,0kWh",
 ]
 
 

@@ -119,7 +119,8 @@ def late_final_read(home: Path) -> None:
     paid, warnings = 0, ("gap", "missing_read", "losses", "utility_bill_missing")
     for month, period in office.park.months.items():
         office.advance(period.stop + DAY)
-        office.import_readings(period.stop)
+        for sheet in office.reading_files(period.stop):
+            office.run(f"reading import {sheet} --yes=move_out_unread,opening_at_zero")
         bill = by_kind(check_documents(office, month, office.close(month, warnings))["shop"])
         paid += bill.amounts["grid_energy", None] + bill.amounts["true_up", None]
     near("energy cost of shop", paid, 8_000 * YUAN, lines=0)
