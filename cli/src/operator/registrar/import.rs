@@ -93,10 +93,7 @@ pub(super) fn run(
         .reason
         .clone()
         .or(past.map(|_| tenants::move_in_reason()));
-    start.stated_reason = args
-        .reason
-        .clone()
-        .or(args.yes.is_given().then(String::new));
+    start.stated_reason = args.reason.clone().or(args.yes.is_bare().then(String::new));
     start.read_mode = args.read;
     start.changes_from = args.from.map(|_| default);
     if let Some(key) = registry

@@ -184,8 +184,8 @@ pub fn submit(
     Ok((items, plan))
 }
 
-/// Doubts an order beside one that seemed to fail, because it was probably meant to take that one's
-/// place. An order without a time may mean any of them.
+/// Doubts an order beside one that seemed to fail, because it was probably meant to replace it.
+/// An order without a time may mean any of them.
 fn unconfirmed_doubt(
     request: &OrderRequest,
     items: &[OrderItem],
