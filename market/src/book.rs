@@ -55,7 +55,7 @@ use orders::{NONE, Orders, Resting};
 /// The maximum number of resting orders in one book: 2²². A full book rejects orders that could
 /// rest with [`Refusal::BookFull`], but still accepts immediate orders and amendments.
 ///
-/// This is four times the largest auction ([`limits::AUCTION_ORDERS_MAX`]), or 256 MiB at 64 bytes
+/// This is four times the largest auction (`limits::AUCTION_ORDERS_MAX`), or 256 MiB at 64 bytes
 /// per order.
 pub const ORDERS_MAX: u32 = 1 << 22;
 

@@ -49,7 +49,7 @@ impl std::fmt::Display for TariffId {
 pub struct Tariff {
     /// The index into `seasons` for each month, January to December.
     pub months: [u8; 12],
-    /// The seasons, at most [`limits::TARIFF_SEASONS_MAX`].
+    /// The seasons, at most `limits::TARIFF_SEASONS_MAX`.
     pub seasons: Vec<Season>,
 }
 

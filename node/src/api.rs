@@ -220,7 +220,7 @@ impl Api {
     }
 }
 
-/// The lower-case method and path template of everything that [`router`] serves, pages included.
+/// The lower-case method and path template of everything that `router` serves, pages included.
 pub fn routes() -> Vec<(&'static str, String)> {
     let api = paths::groups().into_iter().flat_map(|group| group.routes);
     let api = api.flat_map(|route| route.operations);

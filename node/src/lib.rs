@@ -3,17 +3,17 @@
 //! # Layout
 //! - [`daemon`]: the process, which `wattled` and the testnet run
 //! - [`config`], [`setup`]: the configuration file, and key generation before the first start
-//! - [`event_loop`]: the one thread that owns the replica, the store and the history
+//! - `event_loop`: the one thread that owns the replica, the store and the history
 //! - [`storage`]: the write-ahead log; [`history`]: the immutable leaves (C2SP tile files);
 //!   [`snapshots`]: saved states that allow the Raft log to be compacted
 //! - [`evidence`]: self-contained proofs of double-signing
 //! - [`network`]: transport between nodes (libp2p)
 //! - [`api`]: HTTP; [`index`]: leaf positions by participant, interval, time and hash
-//! - [`tls`]: the API's certificate; [`sessions`]: browser sessions
-//! - [`scrub`]: finds and repairs corrupt history files
+//! - [`tls`]: the API's certificate; `sessions`: browser sessions
+//! - `scrub`: finds and repairs corrupt history files
 //! - [`witnesses`]: asks witnesses to cosign; `recorder`: submits the node's own events, which are
 //!   evidence and the checkpoints of followed logs (`following`)
-//! - [`watch`]: operator log messages; [`notices`]: meter fault notices from gateways
+//! - [`watch`]: operator log messages; `notices`: meter fault notices from gateways
 //! - [`webhooks`]: delivers alerts to chat groups and other systems
 //! - [`clock`]: park time; `safeguards`: wrong clocks and lost data; `watchdog`: hanging disks
 //! - `clones`: stops one of two processes that run with the same keys

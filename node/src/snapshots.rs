@@ -14,7 +14,7 @@
 //!
 //! Each snapshot has a position file in the same format, without the ledger and with the
 //! domain `"wattle/node-snapshot-place/v0\n"`. If no snapshot is intact and in a known format, the
-//! ledger is rebuilt from the local history up to that position ([`rebuild`]).
+//! ledger is rebuilt from the local history up to that position (`rebuild`).
 
 mod file;
 pub(crate) mod progress;

@@ -519,11 +519,11 @@ NEW_PARK = [
     ),
     Mistake(
         "capacity charge for tenants without a kVA",
-        f"treasurer bill record --month {JANUARY} --imported 6000kWh --purchases 7430 --reference V"
-        " --capacity 100kVA --basic-price 26.3 --pass-on capacity",
+        f"treasurer bill record --month {JANUARY} --imported 6000kWh --purchases 5326 --reference V"
+        " --capacity 20kVA --basic-price 26.3 --pass-on capacity",
         "/office/utility-bill",
-        {"month": JANUARY, "imported": 6000, "purchases": 7430, "reference": "V", "choices": 1}
-        | {"capacity": 100, "basic_price": 26.3, "pass_capacity": "on"},
+        {"month": JANUARY, "imported": 6000, "purchases": 5326, "reference": "V", "choices": 1}
+        | {"capacity": 20, "basic_price": 26.3, "pass_capacity": "on"},
         {"assumed_capacity": MISTAKE},
         key="registrar",
         before=(f"treasurer bill reverse --month {JANUARY} --reason typo",),

@@ -5,15 +5,15 @@
 //! The sources have three parts, whose modules are all exported from the crate root.
 //!
 //! * `harness`, which the other two build on:
-//!   * input: [`profile`], [`datasets`], [`crowd`], battery [`dispatch`], trading [`strategy`];
+//!   * input: [`profile`], [`datasets`], [`crowd`], battery `dispatch`, trading [`strategy`];
 //!   * who signs what and when: [`keyring`], [`script`];
-//!   * parks in this process: [`replay`], [`record`], [`solo`];
+//!   * parks in this process: [`replay`], [`record`], `solo`;
 //!   * node and gateway processes: [`park`], [`drive`], [`metered`];
-//!   * results: [`export`], [`audit`], [`report`], [`reconcile`].
-//! * `demo`: your own readings ([`import`]), bad weather ([`storm`]), test cases in a text language
-//!   ([`scenario`]) and a cross-check of [`green`] energy.
-//! * `lab`: benchmarks ([`mod@bench`], [`load`], [`verify_speed`]), faults
-//!   ([`chaos`]), random days ([`nightly`]) and forged exports ([`doctor`]).
+//!   * results: `export`, [`audit`], [`report`], [`reconcile`].
+//! * `demo`: your own readings ([`import`]), bad weather (`storm`), test cases in a text language
+//!   ([`scenario`]) and a cross-check of `green` energy.
+//! * `lab`: benchmarks ([`mod@bench`], [`load`], `verify_speed`), faults
+//!   (`chaos`), random days ([`nightly`]) and forged exports ([`doctor`]).
 //!
 //! [`program`] is the command line, and [`table`] formats plain text.
 //!

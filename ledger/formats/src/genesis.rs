@@ -29,7 +29,7 @@ pub const GENESIS_DOMAIN: &[u8] = b"wattle/genesis/v0\n";
 pub struct GenesisBody {
     /// Version of the format: 0, 1 where rule sets follow the body ([`Genesis::rules`]), or 2 where
     /// [`FoundingBilling`] follows those.
-    /// [`Genesis::sign_with_rules`] sets it.
+    /// [`Genesis::sign`] sets it.
     pub version: u8,
     /// The park's name: 1 to 40 of `a-z`, `0-9` and `-`. It is part of the log's origin.
     pub name: String,

@@ -15,7 +15,7 @@
 //! * [`cosignature`]: a timestamped statement that a checkpoint was seen
 //! * [`policy`]: which logs and how many cosigners a verifier trusts
 //! * [`witness`]: cosigning requests, and when a witness may accept them
-//! * [`tlog_proof`]: one leaf's inclusion proof and checkpoint in one file
+//! * `tlog_proof`: one leaf's inclusion proof and checkpoint in one file
 
 pub mod checkpoint;
 pub mod cosignature;

@@ -25,7 +25,7 @@ pub const RECEIPTS_MAX: usize = 16;
 /// What a node promises.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct ReceiptBody {
-    /// [`RECEIPT_VERSION`].
+    /// `RECEIPT_VERSION`.
     pub version: u8,
     /// The park.
     pub park: Hash,

@@ -29,7 +29,7 @@ pub struct PriceRange {
 pub struct CalendarTariff {
     /// The index into `days` for each day type in [`DayKind::ALL`] and each month.
     pub months: [[u8; 12]; 4],
-    /// Daily price schedules, at most [`limits::TARIFF_DAYS_MAX`].
+    /// Daily price schedules, at most `limits::TARIFF_DAYS_MAX`.
     pub days: Vec<Vec<PriceRange>>,
 }
 

@@ -145,7 +145,7 @@ impl Clock {
     }
 
     /// Follows the wall clock if an independent `reference` time supports it. Returns whether park
-    /// time is then within [`CONFIRM_WITHIN_MS`] of the reference; a test clock always is.
+    /// time is then within `CONFIRM_WITHIN_MS` of the reference; a test clock always is.
     pub fn confirm(&mut self, reference: Timestamp) -> bool {
         let now = self.now().0;
         let wall = now.saturating_add_signed(self.step_ms().unwrap_or(0));

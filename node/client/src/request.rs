@@ -3,7 +3,7 @@
 //! Three headers go with a `GET`: `wattle-key` (the public key), `wattle-time` (milliseconds of
 //! park time) and `wattle-signature`, the key's Ed25519 signature over
 //! `"wattle/request/v0\n" ‖ park id (32 bytes) ‖ method ‖ " " ‖ path and query ‖ "\n" ‖ time as
-//! decimal digits`. A node accepts times within [`WINDOW_MS`] of real time before or after its own
+//! decimal digits`. A node accepts times within `WINDOW_MS` of real time before or after its own
 //! clock: on a park clock that runs n times as fast, n times as many milliseconds of park time.
 //! Anyone who sees the headers can replay the same request within the window. The headers authorize
 //! no other request.

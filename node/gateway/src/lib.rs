@@ -6,10 +6,10 @@
 //! - [`counter`]: selects the register for each interval boundary
 //! - [`meter`]: a meter's key and state, and all validation before signing
 //! - `clock`: agreement with the park's time; `power`: power against energy counters
-//! - [`reader`]: one scheduler per bus, and MQTT subscriptions
+//! - `reader`: one scheduler per bus, and MQTT subscriptions
 //! - [`battery`]: battery control for other programs; `control`: its socket
-//! - [`desk`]: signs registers and talks to the park
-//! - [`board`]: current problems; `notice`: reports them to the nodes
+//! - `desk`: signs registers and talks to the park
+//! - `board`: current problems; `notice`: reports them to the nodes
 //! - [`health`]: status and metrics over HTTP
 //! - [`gateway`]: starts and stops all of the above
 //! - [`program`]: the command line; `add`, `registrar`, `migrate`, `files` and `printed` serve it

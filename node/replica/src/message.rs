@@ -141,7 +141,7 @@ pub enum RaftKind {
 /// Why a peer's message cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MessageError {
-    /// Longer than [`PEER_MESSAGE_BYTES_MAX`].
+    /// Longer than `PEER_MESSAGE_BYTES_MAX`.
     #[error("the message is {bytes} bytes, above the limit of {PEER_MESSAGE_BYTES_MAX}")]
     TooLarge {
         /// Its length.

@@ -38,7 +38,7 @@ pub struct Outages {
 pub enum Hold {
     /// The clock is more than [`GAP_MAX_MS`] past the ledger.
     Gap,
-    /// A month would close within [`MONTH_HOLD_MS`] of an outage.
+    /// A month would close within `MONTH_HOLD_MS` of an outage.
     MonthClose {
         /// When the hold ends without a confirmation.
         until: Timestamp,

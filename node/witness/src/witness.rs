@@ -96,7 +96,7 @@ pub enum WitnessError {
         /// The log.
         origin: String,
     },
-    /// More logs than [`LOGS_MAX`].
+    /// More logs than `LOGS_MAX`.
     #[error("{found} logs exceed the limit of {LOGS_MAX} per witness; run a second witness")]
     TooManyLogs {
         /// Their number.

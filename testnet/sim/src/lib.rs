@@ -18,8 +18,8 @@
 //! * [`rules`]: the rule sets of a seed
 //! * [`kind`]: the actions that must be generated · [`coverage`]: what the ledger accepted
 //! * [`network`] · [`disk`] · [`park`] · [`workload`]
-//! * [`recall`]: each signature is checked once, however many nodes ask
-//! * [`checkers`]: the rules, one file each · [`failure`] · [`digest`]
+//! * `recall`: each signature is checked once, however many nodes ask
+//! * `checkers`: the rules, one file each · [`failure`] · [`digest`]
 //! * [`args`]: the command line of `wattle-sim`
 //!
 //! ```

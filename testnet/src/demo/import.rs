@@ -13,7 +13,7 @@
 //! not start at midnight, days start at the first reading.
 //!
 //! # Gaps
-//! A file has interval energy and no registers, so the energy in a gap is unknown. [`gaps`]
+//! A file has interval energy and no registers, so the energy in a gap is unknown. `gaps`
 //! estimates it. This happens on import rather than at settlement, so that the replay and a
 //! recorded ledger settle the same energy.
 //!
@@ -155,11 +155,11 @@ pub(crate) fn read_file(
     read(bytes, &format!("data file {name}"), days, options)
 }
 
-/// Reads the content of a data file, as [`read_file`] does. `source` describes the data's origin in
+/// Reads the content of a data file, as `read_file` does. `source` describes the data's origin in
 /// the profile.
 ///
 /// # Errors
-/// As [`read_file`].
+/// As `read_file`.
 pub fn read(
     bytes: impl AsRef<[u8]>,
     source: &str,

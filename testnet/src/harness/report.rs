@@ -293,7 +293,7 @@ impl Report {
     }
 
     /// Grams of CO₂ that [`Report::green_used`] would have caused from the grid, by
-    /// [`CARBON_FACTOR`].
+    /// `CARBON_FACTOR`.
     #[must_use]
     pub fn carbon_avoided_grams(&self) -> i128 {
         i128::from(self.green_used().0) * i128::from(CARBON_FACTOR.grams_per_kwh) / 1_000

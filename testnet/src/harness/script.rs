@@ -166,7 +166,7 @@ impl<'a> Script<'a> {
         }
     }
 
-    /// The [`Self::registrations`] with their times. They end an hour before the first order, and
+    /// The `Self::registrations` with their times. They end an hour before the first order, and
     /// a large park takes several hours to stay within the hourly quota of its keys.
     #[must_use]
     pub fn setup(&self) -> Vec<Step> {

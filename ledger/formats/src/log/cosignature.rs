@@ -32,7 +32,7 @@ pub enum CosignatureError {
         /// Bytes after the key id.
         found: usize,
     },
-    /// The time is beyond [`MAX_TIME`].
+    /// The time is beyond `MAX_TIME`.
     #[error("invalid cosignature timestamp ({time} s); check the cosigner's clock")]
     Time {
         /// Seconds since 1970.

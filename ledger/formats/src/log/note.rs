@@ -88,7 +88,7 @@ pub enum NoteError {
         /// What is wrong.
         problem: LineError,
     },
-    /// More signature lines than [`MAX_SIGNATURES`].
+    /// More signature lines than `MAX_SIGNATURES`.
     #[error("the note has more than {MAX_SIGNATURES} signature lines; remove those not needed")]
     TooManySignatures,
 }

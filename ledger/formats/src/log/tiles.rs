@@ -120,7 +120,7 @@ pub fn truncate(mut bytes: Vec<u8>, path: &TilePath) -> Option<Vec<u8>> {
 /// Writes an entry bundle: each leaf after its length in 16 bits, big-endian.
 ///
 /// # Panics
-/// Where a leaf is longer than [`MAX_LEAF_BYTES`]; nothing that long is ever made a leaf.
+/// Where a leaf is longer than `MAX_LEAF_BYTES`; nothing that long is ever made a leaf.
 pub fn encode_bundle<'a>(leaves: impl IntoIterator<Item = &'a [u8]>) -> Vec<u8> {
     let mut bundle = Vec::new();
     for leaf in leaves {

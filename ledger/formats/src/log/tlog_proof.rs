@@ -85,7 +85,7 @@ impl TlogProof {
     /// [`prove_inclusion`](super::proof::prove_inclusion) makes it, and the signed checkpoint.
     ///
     /// # Errors
-    /// [`TlogProofError::TooLong`], and [`TlogProofError::Note`] for an unsigned checkpoint.
+    /// `TlogProofError::TooLong`, and `TlogProofError::Note` for an unsigned checkpoint.
     pub fn new(index: u64, path: Vec<Hash>, checkpoint: Note) -> Result<Self, TlogProofError> {
         if path.len() > MAX_PATH {
             return Err(TlogProofError::TooLong);
@@ -134,7 +134,7 @@ impl TlogProof {
     /// accepts, and returns the checkpoint that shows it.
     ///
     /// # Errors
-    /// Any [`TlogProofVerifyError`].
+    /// Any `TlogProofVerifyError`.
     pub fn verify(&self, leaf: &Hash, policy: &Policy) -> Result<Checkpoint, TlogProofVerifyError> {
         if !policy.evaluate(&self.checkpoint).satisfied {
             return Err(TlogProofVerifyError::Policy);
@@ -153,7 +153,7 @@ impl TlogProof {
     /// Reads a proof.
     ///
     /// # Errors
-    /// Any [`TlogProofError`].
+    /// Any `TlogProofError`.
     pub fn parse(bytes: &[u8]) -> Result<Self, TlogProofError> {
         let text = std::str::from_utf8(bytes).map_err(|_| TlogProofError::NotUtf8)?;
         let rest = text

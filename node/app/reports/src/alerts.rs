@@ -55,7 +55,7 @@ pub struct Alert {
 pub enum Kind {
     /// A bill is overdue, or a prepaid tenant's credit is used up.
     Arrears,
-    /// A prepaid tenant's credit lasts fewer than [`LOW_DAYS`].
+    /// A prepaid tenant's credit lasts fewer than `LOW_DAYS`.
     LowBalance,
     /// A meter has stopped reporting.
     MeterOffline,

@@ -68,7 +68,7 @@ impl MeterNotices {
     /// The maximum number of notices listed.
     pub(crate) const SHOWN_MAX: usize = 20;
 
-    /// Counts all notices and keeps the first [`Self::SHOWN_MAX`].
+    /// Counts all notices and keeps the first `Self::SHOWN_MAX`.
     #[must_use]
     pub fn of(all: Vec<MeterNotice>) -> MeterNotices {
         let mut first = all;

@@ -1,7 +1,6 @@
 //! The bundled extract of SimBench's profiles: per-unit values by local time.
 //!
-//! Origin, licence (ODbL 1.0) and every change made are in `datasets/simbench/SOURCE.md`, which is
-//! also [`NOTICE`].
+//! Origin, licence (ODbL 1.0) and every change made are in `datasets/simbench/SOURCE.md`.
 
 pub mod year;
 

@@ -35,7 +35,7 @@ fn checksum(bytes: &[u8]) -> [u8; 4] {
     crc.sum().to_le_bytes()
 }
 
-/// The bytes in gzip format, for [`read_range`].
+/// The bytes in gzip format, in blocks that can be read one by one.
 ///
 /// # Panics
 /// Beyond 31 MiB. A bundle has at most 16.

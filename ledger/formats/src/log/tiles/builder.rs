@@ -147,7 +147,7 @@ impl TileBuilder {
     /// Appends a leaf and returns its hash.
     ///
     /// # Panics
-    /// Where the leaf is longer than [`MAX_LEAF_BYTES`] or the log has [`MAX_SIZE`] leaves;
+    /// Where the leaf is longer than `MAX_LEAF_BYTES` or the log has [`MAX_SIZE`] leaves;
     /// intake lets neither happen.
     pub fn push(&mut self, leaf: &[u8]) -> Hash {
         let hash = leaf_hash(leaf);

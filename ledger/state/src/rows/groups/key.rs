@@ -68,7 +68,7 @@ impl GroupedKey for (MeterId, DeliveryInterval) {
     }
 }
 
-/// Groups each key's events by blocks of [`OUTCOMES_TOGETHER`] consecutive sequence numbers.
+/// Groups each key's events by blocks of `OUTCOMES_TOGETHER` consecutive sequence numbers.
 impl GroupedKey for (PublicKey, u64) {
     type Owner = PublicKey;
 

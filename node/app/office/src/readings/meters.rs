@@ -125,7 +125,7 @@ fn sum_inverters(
     added
 }
 
-/// Says what became of a series that [`sum_inverters`] returned.
+/// Says what became of a series that `sum_inverters` returned.
 pub fn inverter_note(series: &Series, meter: MeterId) -> String {
     tr!(
         "{0}: added to meter {1}, for the times at which all its inverters have a value",

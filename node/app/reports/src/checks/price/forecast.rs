@@ -91,7 +91,7 @@ impl PoolHistory {
     }
 
     /// The price of the middle kilowatt-hour that the pool traded in the
-    /// [comparable](PoolHistory::comparable) intervals, if it traded in any.
+    /// comparable intervals, if it traded in any.
     pub fn recent_price(
         &self,
         at: DeliveryInterval,
