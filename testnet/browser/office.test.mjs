@@ -257,8 +257,11 @@ test("a statement is booked once, despite a lost request and a stale preview", a
   const stale = await page.context().newPage();
   await upload("/payments", statement, stale);
   await upload("/payments", statement);
-  assert.deepEqual(await statuses(), ["open", "open", "new", "new"]);
+  // The cafe's payment is far above its debt, so the clerk states that it is all for electricity.
+  assert.deepEqual(await statuses(), ["open", "open", "open", "new"]);
   await check(page, "office-bank");
+  await page.check("[type=checkbox][name='part:3']");
+  await previewed();
   await assign("[name='line:4']", BAKERY);
   await assign("select[name='line:5']", "skip");
   let sent = 0;

@@ -72,10 +72,12 @@ def replace_meter(office: Office) -> None:
     old = registers(range(REPLACED), 40, 0, "--last", "--last-band")
     new = registers(range(0), 80, 100, "--start", "--start-band")
     command = f"registrar meter-replace --meter 5 --interval {stamp(REPLACED)} {old} {new}"
+    command += " --yes=opening_at_zero"
     office.run(command, code=2)
     office.run(f"{command} --ratio 80")
     # A meter that reports by itself also needs a new key.
-    office.run(f"registrar meter-replace --meter 2 --interval {stamp(REPLACED)} --last 5kWh", 2)
+    values = "--last 5kWh --start 0kWh"
+    office.run(f"registrar meter-replace --meter 2 --interval {stamp(REPLACED)} {values}", 2)
     assert "--meter-key" in office.messages, office.messages
 
 
