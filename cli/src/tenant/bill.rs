@@ -78,7 +78,8 @@ pub(crate) fn run(
         accounts::bill(
             &client,
             &customer,
-            (month, draft.as_ref()),
+            month,
+            draft.as_ref(),
             if !args.draft {
                 Detail::Intervals
             } else {

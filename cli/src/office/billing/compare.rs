@@ -83,7 +83,7 @@ pub(super) fn run(
     let mut tenants = Vec::new();
     for customer in &customers {
         let row = rows.remove(&customer.id);
-        let bill = accounts::bill(client, customer, (month, Some(draft)), Detail::Days, park)?;
+        let bill = accounts::bill(client, customer, month, Some(draft), Detail::Days, park)?;
         // A spreadsheet rarely bills the landlord for its own use.
         if row.is_some_and(|it| it.amount.is_some()) || !customer.is_landlord {
             tenants.push((customer.id, &customer.name[..], row, bill));

@@ -90,7 +90,8 @@ impl<'a> Books<'a> {
         crate::shared::client::accounts::bills(
             &self.client,
             &self.customers,
-            (month, draft),
+            month,
+            draft,
             Detail::Days,
             park,
         )

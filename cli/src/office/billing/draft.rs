@@ -432,7 +432,8 @@ pub(super) fn closing(
         accounts::bill(
             &client,
             &customer,
-            (month, Some(&draft)),
+            month,
+            Some(&draft),
             Detail::Days,
             office,
         )

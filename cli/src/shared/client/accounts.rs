@@ -87,13 +87,15 @@ impl From<UnbalancedBill> for Failure {
 pub(crate) fn bills(
     client: &Client,
     customers: &[Customer],
-    month: (LocalMonth, Option<&Draft>),
+    month: LocalMonth,
+    draft: Option<&Draft>,
     detail: Detail,
     park: Park<'_>,
 ) -> Result<Vec<Bill>, Failure> {
     completed(documents::bills(
         customers,
         month,
+        draft,
         detail,
         &NodeUsage(client),
         park,
@@ -104,11 +106,20 @@ pub(crate) fn bills(
 pub(crate) fn bill(
     client: &Client,
     customer: &Customer,
-    month: (LocalMonth, Option<&Draft>),
+    month: LocalMonth,
+    draft: Option<&Draft>,
     detail: Detail,
     park: Park<'_>,
 ) -> Result<Option<Bill>, Failure> {
-    Ok(bills(client, std::slice::from_ref(customer), month, detail, park)?.pop())
+    Ok(bills(
+        client,
+        std::slice::from_ref(customer),
+        month,
+        draft,
+        detail,
+        park,
+    )?
+    .pop())
 }
 
 /// See [`documents::notices`].

@@ -170,11 +170,7 @@ pub(super) fn write(
         .transpose()?;
     let overcharge = reconciled.flatten().flatten().and_then(|it| it.overcharge);
     let mut accounts = MonthAccounts::of(
-        (month, &months),
-        (customers, &bills),
-        overcharge,
-        &settings,
-        office,
+        month, &months, customers, &bills, overcharge, &settings, office,
     );
     accounts.markup.take_if(|_| !with_bills);
 

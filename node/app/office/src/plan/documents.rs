@@ -65,7 +65,8 @@ pub enum Detail {
 /// If the usage cannot be read, or a bill does not add up.
 pub async fn bills<U: Usage>(
     customers: &[Customer],
-    (month, draft): (LocalMonth, Option<&Draft>),
+    month: LocalMonth,
+    draft: Option<&Draft>,
     detail: Detail,
     usage: &U,
     park: Park<'_>,
@@ -105,9 +106,9 @@ pub async fn notices<U: Usage>(
         ..park
     };
     let included = Vec::from_iter(customers.iter().filter(|it| notices.includes(it)).cloned());
-    let month = (notices.month, Some(&notices.draft));
+    let draft = Some(&notices.draft);
 
-    let drafts = bills(&included, month, Detail::Days, usage, park).await?;
+    let drafts = bills(&included, notices.month, draft, Detail::Days, usage, park).await?;
     Ok(drafts
         .into_iter()
         .map(|bill| notices.notice(bill))
@@ -150,8 +151,10 @@ pub struct MonthAccounts {
 impl MonthAccounts {
     /// `closed` lists the closed months, and `overcharge` is that of the month's reconciliation.
     pub fn of(
-        (month, closed): (LocalMonth, &[ClosedMonth]),
-        (customers, bills): (&[Customer], &[Bill]),
+        month: LocalMonth,
+        closed: &[ClosedMonth],
+        customers: &[Customer],
+        bills: &[Bill],
         mut overcharge: Option<Overcharge>,
         settings: &Settings,
         park: Park<'_>,

@@ -118,8 +118,10 @@ fn reading_correction_issues_a_note_only_to_the_tenant_whose_meter_was_misread()
     let desk = office.desk();
     let bills = [MILL, SHOP, ROOF].map(|id| desk.bill(id, "2026-11"));
     let journal = plan::documents::MonthAccounts::of(
-        (month("2026-11"), desk.records().log.closed),
-        (&desk.customers, &bills),
+        month("2026-11"),
+        desk.records().log.closed,
+        &desk.customers,
+        &bills,
         None,
         &documents::settings("").unwrap(),
         desk.park(),

@@ -384,7 +384,8 @@ fn demand_line_that_stood_alone_is_no_change_when_it_is_entered_with_its_bill() 
     // These are the demand lines that `treasurer bill record --replace` would sign.
     let entered = |fields: &[(&str, &str)]| {
         let desk = office.desk();
-        let (park, records) = (desk.park(), &mut desk.records());
+        let park = desk.park();
+        let records = &mut desk.records();
         let status = records.billing().unwrap();
         let bill = records.closed_months().remove(0).bill.unwrap();
         let mut request = UtilityBillRequest::new(line.month, bill);

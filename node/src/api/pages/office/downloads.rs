@@ -65,7 +65,7 @@ pub(super) async fn download(context: OfficeContext) -> Page {
             } else {
                 Detail::Totals
             };
-            let bills = documents::bills(billed, (month, draft), detail, &usage, park);
+            let bills = documents::bills(billed, month, draft, detail, &usage, park);
             let bills = Handle::current().block_on(bills)?;
 
             let printed = match (&*name, &*format) {
@@ -156,8 +156,10 @@ fn sheet(
             let response = reconciliation::response(&context.api, month.month, None);
             let reconciled = Handle::current().block_on(response)?.reconciliation;
             let accounts = MonthAccounts::of(
-                (month.month, &context.closed),
-                (customers, bills),
+                month.month,
+                &context.closed,
+                customers,
+                bills,
                 reconciled.and_then(|it| it.overcharge),
                 &settings(&context.api)?,
                 park,

@@ -229,9 +229,11 @@ impl Account {
         };
         let usage = LoggedUsage(&self.source.api);
         let own = std::slice::from_ref(&self.customer);
-        let month = (month.month(), self.draft.as_ref());
-        Ok(documents::bills(own, month, Detail::Days, &usage, park)
-            .await?
-            .pop())
+        let draft = self.draft.as_ref();
+        Ok(
+            documents::bills(own, month.month(), draft, Detail::Days, &usage, park)
+                .await?
+                .pop(),
+        )
     }
 }

@@ -48,7 +48,8 @@ pub(super) fn drafts(
 ) -> Vec<Bill> {
     let bills = documents::bills(
         customers,
-        (month, Some(draft)),
+        month,
+        Some(draft),
         Detail::Totals,
         &NoUsage,
         park,
