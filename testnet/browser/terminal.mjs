@@ -1,5 +1,6 @@
 // `wattle setup` in a terminal, from an empty home directory.
 
+import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { createServer } from "node:net";
@@ -83,10 +84,15 @@ export class Setup {
     return (await this.shown(/http\S+(?=\s)/))[0];
   }
 
+  /** Signs the next form. A month's review is offered after a pause, so it may come first. */
   async sign(expected) {
-    await this.shown(expected);
-    await this.answer(/Sign \(y\)/, "y");
-    await this.shown(/is signed/);
+    const [item] = await this.shown(/Item \d+: .*?Sign \(y\)/s);
+    const isReview = /^Item \d+: Changes in a browser/.test(item);
+    if (!isReview) assert.match(item, expected);
+
+    await this.answer(/\?/, isReview ? "" : "y");
+    await this.shown(isReview ? /still waiting/ : /is signed/);
+    if (isReview) await this.sign(expected);
   }
 
   /** Presses Ctrl-C. */
