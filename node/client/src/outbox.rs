@@ -215,6 +215,25 @@ impl Outbox {
         self.waiting_of(key)
     }
 
+    /// All queued events whose commands have ended. A command that is sending with this key gets
+    /// `patience` to finish, because its event is queued too.
+    ///
+    /// # Errors
+    /// Those of [`Outbox::waiting`].
+    pub fn left_behind(
+        &self,
+        key: &PublicKey,
+        patience: Duration,
+    ) -> Result<Vec<SignedEvent>, OutboxError> {
+        let files = self.files().map_err(|source| self.failed(source))?;
+        if files.is_empty() {
+            return Ok(Vec::new());
+        }
+        let _turn = self.acquire_send_lock(key, patience)?;
+        let _lock = self.lock()?;
+        self.waiting()
+    }
+
     /// A key's queued events, in sequence.
     pub(crate) fn waiting_of(&self, key: &PublicKey) -> Result<Vec<SignedEvent>, OutboxError> {
         let mut events = self.waiting()?;
@@ -470,6 +489,27 @@ mod tests {
             matches!(error, OutboxError::SequenceTaken { sequence: 1, .. }),
             "{error}"
         );
+    }
+
+    #[test]
+    fn event_that_another_command_is_sending_is_not_left_behind() {
+        let folder = tempfile::tempdir().unwrap();
+        let outbox = Outbox::open(folder.path()).unwrap();
+        let key = SigningKey::from_seed(&[1; 32]);
+        let public = key.public();
+        let author = Author::new(Hash::ZERO, key, 0);
+        let event = outbox.sign_with(author, cancel(), Timestamp(1)).unwrap();
+        let left = |patience| outbox.left_behind(&public, patience).unwrap().len();
+        assert_eq!(left(Duration::ZERO), 1);
+
+        let turn = outbox.acquire_send_lock(&public, Duration::ZERO).unwrap();
+        thread::scope(|scope| {
+            let other = scope.spawn(|| left(Duration::MAX));
+            thread::sleep(5 * SEND_LOCK_POLL);
+            outbox.remove(&event).unwrap();
+            drop(turn);
+            assert_eq!(other.join().unwrap(), 0);
+        });
     }
 
     #[test]

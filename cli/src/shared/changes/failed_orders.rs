@@ -30,7 +30,7 @@ pub(crate) fn repeated(
 ) -> Result<Option<Repeat>, Failure> {
     let matches = |event: &SignedEvent| is_same(&event.body().action);
     let outbox = park.outbox()?;
-    for event in outbox.waiting()?.into_iter().filter(matches) {
+    for event in left_behind(key, park)?.into_iter().filter(matches) {
         send_queue_of(&event.body().author, key, park)?;
     }
 
@@ -55,7 +55,7 @@ pub(crate) fn would_repeat(
     key: &SigningKey,
     park: &Park<'_>,
 ) -> Result<bool, Failure> {
-    let mut events = failed(park)?;
+    let mut events = failed(key, park)?;
     events.retain(|event| is_same(&event.body().action));
     let is_repeat = !counting_among(&events, key, park).is_empty();
     if is_repeat {
@@ -108,7 +108,7 @@ pub(crate) fn open_orders(park: &Park<'_>, key: &SigningKey) -> Result<Vec<OpenO
 
 /// All failed orders that count: those that are unconfirmed, open as they were typed, or filled.
 pub(crate) fn counting(key: &SigningKey, park: &Park<'_>) -> Result<Vec<FailedOrder>, Failure> {
-    Ok(counting_among(&failed(park)?, key, park))
+    Ok(counting_among(&failed(key, park)?, key, park))
 }
 
 fn counting_among(events: &[SignedEvent], key: &SigningKey, park: &Park<'_>) -> Vec<FailedOrder> {
@@ -204,8 +204,13 @@ fn delivered(park: &Park<'_>) -> Result<Vec<SignedEvent>, Failure> {
     Ok(park.outbox()?.unreported(park.status.park_time_ms)?)
 }
 
-fn failed(park: &Park<'_>) -> Result<Vec<SignedEvent>, Failure> {
-    Ok([park.outbox()?.waiting()?, delivered(park)?].concat())
+fn left_behind(key: &SigningKey, park: &Park<'_>) -> Result<Vec<SignedEvent>, Failure> {
+    let outbox = park.outbox()?;
+    Ok(outbox.left_behind(&key.public(), park.settings.timeout)?)
+}
+
+fn failed(key: &SigningKey, park: &Park<'_>) -> Result<Vec<SignedEvent>, Failure> {
+    Ok([left_behind(key, park)?, delivered(park)?].concat())
 }
 
 /// A delivered placement's outcome, unless a restore has discarded it, or all of its orders were
