@@ -160,6 +160,21 @@ impl Calendar {
         }
     }
 
+    /// The day that follows another. The year's last is followed by one in month 13.
+    pub fn day_after(&self, CalendarDay { month, day }: CalendarDay) -> CalendarDay {
+        if day < self.days_of(month) {
+            CalendarDay {
+                month,
+                day: day + 1,
+            }
+        } else {
+            CalendarDay {
+                month: month + 1,
+                day: 1,
+            }
+        }
+    }
+
     /// The number of days in a month, or zero for an invalid month.
     fn days_of(&self, month: u8) -> u8 {
         let year = self.year;

@@ -88,8 +88,8 @@ enum RecordTag {
     Answer = 3,
     /// Requests and decisions have only this row.
     Request = 4,
-    /// The contact details that browsers recorded, by participant.
-    Contact = 6,
+    /// The contact details and guessed hours that bills show, by participant.
+    BillDetail = 6,
     /// The reasons for backdated leases, by tenant.
     LeaseReason = 7,
     /// The events that a reconciliation may list as changes.
@@ -359,10 +359,10 @@ impl Index {
         self.find(RecordTag::LeaseReason.span(tenant.0.into()))
     }
 
-    /// The records of a participant's contact details.
-    pub(crate) fn contacts(&self, participant: ParticipantId) -> LeafCursor {
+    /// The records of a participant's contact details and guessed hours.
+    pub(crate) fn bill_details(&self, participant: ParticipantId) -> LeafCursor {
         let id = participant.0.into();
-        self.find(RecordTag::Contact.span(id))
+        self.find(RecordTag::BillDetail.span(id))
     }
 
     /// The events with records that no other lookup finds, and with answers.
@@ -598,10 +598,11 @@ impl Index {
                 place,
             );
         }
-        if let Some((tenant, _)) = record.contact() {
+        let guessed = record.guessed_hours().map(|(tenant, ..)| tenant);
+        if let Some(tenant) = guessed.or(record.contact().map(|(tenant, _)| tenant)) {
             self.put(
                 Kind::Record,
-                RecordTag::Contact as u32,
+                RecordTag::BillDetail as u32,
                 tenant.0.into(),
                 place,
             );

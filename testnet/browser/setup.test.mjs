@@ -56,7 +56,7 @@ test("nine answers lead to the office's page", async () => {
   const { screen } = setup;
   assert.ok(screen.trim().split("\n").length <= 20, screen);
   assert.doesNotMatch(screen, /genesis|quorum|edition|long sentence/i);
-  assert.match(screen, /bills are real.*closes by itself.*restore the backup.*stops the park/s);
+  assert.match(screen, /bills are real.*approves each month.*restore the backup.*stops the park/s);
 });
 
 test("a park without a sheet enters its payee, prices, tenant list and readings", async () => {

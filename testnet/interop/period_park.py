@@ -88,6 +88,14 @@ class PeriodPark(RegisterPark):
             for table in (f.T_REPRICED, f.T_POOL_BOUND, f.T_FIRST_UNBILLED, f.T_FEED_IN_PRICES):
                 self.counts["table", table] += bool(self.ledger.state.rows[table])
 
+    def outwait_old_deadline(self) -> None:
+        """Before edition 11, the month would lock during these hours of running time."""
+        for _ in range(28 * 24):
+            self.time += 4 * QUARTER
+            self.say("treasurer", f.DEPOSIT, (1, FEN, ""))
+            self.batch()
+        assert not self.ledger.state.get(f.T_LOCK)
+
     def amend_after_close(self) -> None:
         [(at, register)] = self.ledger.before(5, self.ledger.first_unbilled(5))
         self.register(f.RESET_REGISTER, (5, at + 50, register + 49 * STEPS[5], register))
@@ -100,7 +108,7 @@ class PeriodPark(RegisterPark):
         self.add_main_export()
         self.set_rules(*RULES[seed % len(RULES)])
 
-        for _ in range(2):
+        for place in range(2):
             last = self.ledger.month_first(self.ledger.first_unfixed()) - 1
             self.advance(last + 2 * DAY)
             self.set_feed_in_prices()
@@ -109,6 +117,8 @@ class PeriodPark(RegisterPark):
             for _ in range(20 if seed >= 6 else 0):
                 self.act()
                 self.batch()
+            if place == 0 and seed == 0:
+                self.outwait_old_deadline()
             self.close(self.ledger.month_of(last))
             self.amend_after_close()
 

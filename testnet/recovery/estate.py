@@ -139,7 +139,7 @@ def start_office(estate: Estate, is_always_on: bool) -> None:
     screen.answer("Keep a backup", "")
     choose_passphrase(screen)
     screen.answer("recovery key", "")
-    screen.answer("last bill now", "")
+    screen.answer("last bill now", "n")
     screen.answer("code that it shows", "")
     assert ("starts with the computer" in screen.text()) == is_always_on
     screen.shown("Keep this window open")

@@ -253,9 +253,13 @@ impl Collector {
                 .iter()
                 .map(|(_, it)| it.clone()),
         );
+        let overdue = self.months.draft_overdue(state);
+        let overdue = self.months.reconcile_overdue(&overdue, &table_month);
         let excess = ParkExcess {
+            drafted: overdue.iter().map(|it| it.month).collect(),
             months: months
                 .iter()
+                .chain(&overdue)
                 .filter_map(|it| Some((it.month, it.overcharge.clone()?)))
                 .collect(),
             participants: participants.clone(),

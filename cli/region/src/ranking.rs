@@ -68,12 +68,18 @@ impl RankedPark {
         let needs_sync = stored.is_none();
         let ParkExcess {
             mut months,
+            mut drafted,
             participants,
         } = stored.unwrap_or_default();
         months.retain(|it| first <= Some(it.0) && last.is_none_or(|last| it.0 <= last));
         months.drain(..first.map_or(months.len().saturating_sub(USUAL_MONTHS), |_| 0));
         months.iter_mut().for_each(|it| it.1.apply(limit));
+        drafted.retain(|month| months.iter().any(|it| it.0 == *month));
         let overcharge = PeriodExcess::new(months.iter().map(|it| (it.0, &it.1)));
+        let overcharge = overcharge.map(|mut period| {
+            period.drafted_months = drafted;
+            period
+        });
         let is_concerned = |id| {
             overcharge
                 .iter()
@@ -205,6 +211,11 @@ impl Ranking {
         sheet.header.remove(1);
         sheet.rows.iter_mut().for_each(|row| _ = row.remove(1));
         document.table(sheet.table());
+        document.notes(self.parks.iter().take(rows).filter_map(|park| {
+            let months = park.overcharge.as_ref()?.drafted_period()?;
+            let text = tr!("judged from the draft for {}", months);
+            Some(tr!("{0}: {1}", park.id, text))
+        }));
         if !has_details && self.parks.len() <= rows {
             document.notes([
                 limit_text(self.limit),

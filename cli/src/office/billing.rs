@@ -43,16 +43,14 @@ pub(crate) fn run(
         BillingCommand::Status => online(&mut |park, registry| status(park, registry, output)),
         BillingCommand::Sheet(args) => sheet::run(args, settings, output),
         BillingCommand::Draft(args) => match args.export.as_ref().zip(args.policy.as_ref()) {
-            Some((export, policy)) => draft::offline(args, export, policy, output),
+            Some((export, policy)) => draft::offline(args, export, policy, settings, output),
             None => online(&mut |park, registry| draft::show(args, park, registry, output)),
         },
         BillingCommand::Approve {
             month,
             reasons,
             consent,
-        } => online(&mut |park, registry| {
-            draft::approve(*month, reasons, *consent, park, registry, output)
-        }),
+        } => online(&mut |park, _| draft::approve(*month, reasons, *consent, park, output)),
         BillingCommand::Withdraw { month } => {
             online(&mut |park, _| draft::withdraw(*month, park, output))
         }

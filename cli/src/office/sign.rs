@@ -230,13 +230,7 @@ impl Signer<'_> {
             .into_iter()
             .map(PendingApproval::Request);
         let registry = self.client.registry()?;
-        let mut derived = derived::missing(&self.park, &registry, &self.key)?;
-        if derived.is_empty() {
-            derived = derived::gap_profiles(&self.park, &registry, &self.key)?;
-        }
-        if derived.is_empty() {
-            derived = derived::shared_energy(&self.park, &registry, &self.key)?;
-        }
+        let derived = derived::before_approval(&self.park, &registry, &self.key)?;
         let derived = Some(derived)
             .filter(|it| !it.is_empty())
             .map(PendingApproval::Derived);

@@ -95,7 +95,7 @@ pub(crate) fn run(
         }
         RegistrarCommand::Calendar(args) => calendar(
             args,
-            published::province(&registry, park.status.next_open()),
+            wattle_office::province::of_holidays(&registry, park.status.next_open()),
         )?,
         RegistrarCommand::Tariff(TariffCommand::Set(args)) => {
             let plan = set_tariff(args, &park, &registry)?;
@@ -285,21 +285,8 @@ fn set_tariff(args: &TariffSetArgs, park: &Park<'_>, registry: &Registry) -> Res
 
 /// `needed` is the province whose holidays the park's tariffs follow.
 fn calendar(args: &CalendarArgs, needed: Option<&str>) -> Result<Action, Failure> {
-    let lookup = |province| published::calendar(args.year, province, args.file.as_deref());
-    let (calendar, source) = match (args.province.as_deref(), needed) {
-        (None, Some(province)) => lookup(needed).or_else(|missing| {
-            let general = lookup(None).map_err(|_| missing)?;
-            inform!(
-                "{}",
-                tr!(
-                    "warning: this calendar must list only {province}'s deep-valley holidays",
-                    province
-                )
-            );
-            Ok::<_, Failure>(general)
-        })?,
-        (chosen, _) => lookup(chosen)?,
-    };
+    let province = args.province.as_deref().or(needed);
+    let (calendar, source) = published::calendar(args.year, province, args.file.as_deref())?;
     let days = calendar.holidays.len();
     inform!(
         "{}",

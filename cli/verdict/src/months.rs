@@ -109,13 +109,20 @@ fn add_bills(document: &mut Document, summary: &Summary, verdict: &Verdict<'_>) 
     let Some(access) = verdict.bills.as_ref().filter(|_| !tenants.is_empty()) else {
         return;
     };
+    let is_drafted = |month| {
+        verdict
+            .overcharge()
+            .is_some_and(|it| it.drafted_months.contains(month))
+    };
 
     let BillAccess::Command(options) = access else {
         return document.push(Block::Html(
             html! { ul #overcharged { @for tenant in tenants { li {
                 bdi { (one_line(&tr!("Bills of {}:", name(tenant.participant, summary)))) }
                 @for month in &tenant.months {
-                    " " a href={ "#bill/" (tenant.participant) "/" (month) } { (month) }
+                    " " @if is_drafted(month) { (month) } @else {
+                        a href={ "#bill/" (tenant.participant) "/" (month) } { (month) }
+                    }
                 }
             } } } },
         ));
@@ -127,8 +134,13 @@ fn add_bills(document: &mut Document, summary: &Summary, verdict: &Verdict<'_>) 
         .iter()
         .filter_map(|it| Some((it, it.months.last()?)))
     {
+        let command = if is_drafted(month) {
+            "billing draft"
+        } else {
+            "bill"
+        };
         document.push(Block::Command(format!(
-            "  wattle bill {options} {} --month {month}",
+            "  wattle {command} {options} {} --month {month}",
             wattle_words::shown::option("participant", format!("#{}", tenant.participant))
         )));
     }

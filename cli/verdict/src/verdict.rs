@@ -70,7 +70,8 @@ pub struct Verdict<'a> {
     /// The payments, notes and disputes among the discarded entries, if those are at hand.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub dropped: Vec<DroppedEntry>,
-    /// The closed months of the period. Present only if verification passed.
+    /// The closed months of the period, and the drafts of its overdue ones. Present only if
+    /// verification passed.
     pub reconciliations: Vec<Reconciliation>,
     /// The excess in those months together.
     overcharge: Option<PeriodExcess>,
@@ -158,7 +159,7 @@ impl<'a> Verdict<'a> {
             recovery: &summary.recovery,
             discarded: report.discarded,
             dropped: Vec::new(),
-            overcharge: PeriodExcess::of(&reconciliations),
+            overcharge: PeriodExcess::of_verdict(&reconciliations),
             green: PeriodGreen::of(&reconciliations),
             reconciliations,
             office_readings: if holds {
@@ -215,7 +216,7 @@ impl<'a> Verdict<'a> {
         self.reconciliations
             .iter_mut()
             .for_each(|it| it.apply_limit(limit));
-        self.overcharge = PeriodExcess::of(&self.reconciliations);
+        self.overcharge = PeriodExcess::of_verdict(&self.reconciliations);
         self
     }
 

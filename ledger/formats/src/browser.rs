@@ -151,6 +151,12 @@ impl Permission {
         }
     }
 
+    /// The additional actions that every grant allows once edition 11 is recorded.
+    pub fn covers_from_edition_11(self, action: &Action) -> bool {
+        self == Self::Approval
+            && matches!(action, Action::Record(record) if record.kind == Record::GUESSED_HOURS)
+    }
+
     /// The additional actions that are allowed if the key has a note limit, which is a positive
     /// amount in a grant that the registrar made under edition 8.
     pub fn covers_with_note_limit(self, action: &Action) -> bool {

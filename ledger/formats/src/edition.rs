@@ -73,6 +73,10 @@ pub const EDITIONS: Editions = Editions(&[
         actions: 94,
         rules: 8,
     },
+    Edition {
+        actions: 94,
+        rules: 8,
+    },
 ]);
 
 /// The edition whose recording makes a demand price of zero inclusive, and takes the landlord's
@@ -94,6 +98,10 @@ pub const READING_PERIODS: u32 = 9;
 /// The edition after whose recording certificates follow all solar energy that stays in the park,
 /// and a plant can have a feed-in price of its own (docs/reference/rules/solar-sharing.md).
 pub const SOLAR_SHARING: u32 = 10;
+
+/// The edition after whose recording a month waits 180 days for its approval, and an approving
+/// browser may record guessed hours (docs/reference/rules/billing-close.md).
+pub const LONG_WAIT: u32 = 11;
 
 /// The first edition that knows [`Action::SetEdition`] and stops at a ledger too new for it.
 pub const FIRST_RECORDED: u32 = 5;

@@ -87,8 +87,14 @@ pub const LOOKBACK_INTERVALS_MAX: u64 = 400 * 96;
 pub const WORK_PER_BATCH_MAX: usize = 2_048;
 /// A locked month closes after this long: 72 hours.
 pub const LOCK_MS: u64 = 72 * 3_600_000;
-/// A month locks automatically after this much running time from its end: 28 days.
+/// A month's approval is due this long after its end: 28 days. Before edition 11, the month locks
+/// automatically after this much running time.
 pub const APPROVAL_MS: u64 = 28 * 86_400_000;
+/// From edition 11, a month locks automatically after this much running time from its end: 180
+/// days. That only bounds the memory of an abandoned node.
+pub const APPROVAL_WAIT_MS: u64 = 180 * 86_400_000;
+/// A month that is approved when that is due has closed this long after its end: 31 days.
+pub const CLOSE_DUE_MS: u64 = APPROVAL_MS + LOCK_MS;
 /// A pause between batches counts as at most this much running time: one hour.
 pub const PAUSE_MS_MAX: u64 = 3_600_000;
 /// Time-of-use lines on a bill; energy at further prices shares one line.

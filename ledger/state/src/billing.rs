@@ -108,7 +108,7 @@ pub struct Billing {
     deficits: Table<PointId, WattHours>,
     lock: Table<(), lock::Lock>,
     closings: Table<MeterId, lock::Closing>,
-    /// The running time at which each ended month locks automatically.
+    /// The running time at which each ended month would lock automatically before edition 11.
     deadlines: Table<LocalMonth, u64>,
     utility_bills: Table<LocalMonth, UtilityBill>,
     downstream: Groups<MeterKey, points::Downstream>,

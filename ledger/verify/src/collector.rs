@@ -3,10 +3,13 @@
 
 use bincode::{Decode, Encode};
 use std::collections::BTreeMap;
-use wattle_formats::books::{Books, Reconciliation, ReconciliationInputs, TableMonth};
+use wattle_formats::books::{
+    Books, OverchargeObstacle, Reconciliation, ReconciliationInputs, TableMonth,
+};
+use wattle_formats::limits::CLOSE_DUE_MS;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_state::State;
-use wattle_state::billing::MonthStatus;
+use wattle_state::billing::{MonthDraft, MonthStatus};
 
 use crate::coverage::CompleteFrom;
 
@@ -20,6 +23,13 @@ pub struct MonthCollector {
     whole_from: DeliveryInterval,
     /// When the latest month closed, if a verification has read that.
     pub(crate) closed_at: Option<Timestamp>,
+}
+
+/// The drafts of the months that have not closed 31 days after their end.
+#[derive(Debug, Clone, Default)]
+pub struct OverdueMonths {
+    drafts: Vec<MonthDraft>,
+    inputs: ReconciliationInputs,
 }
 
 impl MonthCollector {
@@ -41,13 +51,7 @@ impl MonthCollector {
     /// The corrections that looked like a sharing rate, each with its month. A month that is still
     /// open in the observed `state` is drafted.
     pub fn unexplained_entries(&self, state: &State) -> BTreeMap<u64, LocalMonth> {
-        let is_closing = |month| match state.month_status(month) {
-            Some(MonthStatus::Locked { closes_at, .. }) => closes_at <= state.clock().time,
-            _ => false,
-        };
-        if Books::awaited_draft(&self.books).is_none()
-            || state.oldest_open_month().is_none_or(is_closing)
-        {
+        if Books::awaited_draft(&self.books).is_none() || !can_draft(state) {
             return self.books.unexplained_entries(&self.inputs);
         }
 
@@ -64,6 +68,46 @@ impl MonthCollector {
         books.unexplained_entries(&inputs)
     }
 
+    /// Drafts the overdue months of the observed `state`, so that withholding an approval hides
+    /// nothing.
+    pub fn draft_overdue(&self, state: &State) -> OverdueMonths {
+        let limit = DeliveryInterval::containing(state.clock().time.minus_millis(CLOSE_DUE_MS));
+        let due = LocalMonth::of(limit, state.registry.utc_offset_minutes());
+        if !can_draft(state) || state.oldest_open_month() >= Some(due) {
+            return OverdueMonths::default();
+        }
+
+        let drafts = state
+            .clone()
+            .into_draft_through(LocalMonth(due.0 - 1))
+            .months;
+        let mut inputs = self.inputs.clone();
+        state.observe(&mut inputs, &self.books, &drafts);
+        OverdueMonths { drafts, inputs }
+    }
+
+    /// Reconciles those of them that were read from their start.
+    pub fn reconcile_overdue(
+        &self,
+        OverdueMonths { drafts, inputs }: &OverdueMonths,
+        table_month: TableMonth<'_>,
+    ) -> Vec<Reconciliation> {
+        let Some(whole) = drafts.iter().find(|draft| draft.first >= self.whole_from) else {
+            return Vec::new();
+        };
+        let facts = drafts.iter().map(|draft| (draft.month, &draft.facts[..]));
+        let mut months = self.books.reconcile_drafts(facts, inputs, table_month);
+        months.retain(|it| it.month >= whole.month);
+        for month in &mut months {
+            if let Some(verdict) = &mut month.overcharge
+                && self.books.lacks_sharing_rate(month.month)
+            {
+                verdict.add_obstacle(OverchargeObstacle::SharedEnergy);
+            }
+        }
+        months
+    }
+
     /// Reconciles one or all of the closed months that were read from their start.
     pub fn reconcile(
         &self,
@@ -77,5 +121,16 @@ impl MonthCollector {
         self.books.reconcile(&self.inputs, table_month, |month| {
             whole.is_some_and(|first| first.month <= month) && only.is_none_or(|only| only == month)
         })
+    }
+}
+
+/// While a close is under way, a draft would cover only the remaining work.
+fn can_draft(state: &State) -> bool {
+    let status = state
+        .oldest_open_month()
+        .and_then(|it| state.month_status(it));
+    match status {
+        Some(MonthStatus::Locked { closes_at, .. }) => state.clock().time < closes_at,
+        other => other.is_some(),
     }
 }

@@ -5,7 +5,7 @@
 mod months;
 mod period;
 
-use crate::collector::MonthCollector;
+use crate::collector::{MonthCollector, OverdueMonths};
 use crate::coverage::{CompleteFrom, Coverage};
 use crate::replay::Leaf;
 use serde::Serialize;
@@ -98,6 +98,8 @@ pub struct Summary {
     /// The closed months, whose true-ups and notes restate the totals.
     #[serde(skip)]
     pub months: MonthCollector,
+    #[serde(skip)]
+    pub(crate) overdue: OverdueMonths,
     /// Whether the export is a cut, and so may end before a month's notes.
     #[serde(skip)]
     pub(crate) is_cut: bool,

@@ -132,6 +132,7 @@ pub(crate) fn walk(
             let ledger = readers.replay.finish().into_ledger();
             readers.summary.restate();
             readers.summary.months.observe(ledger.state());
+            readers.summary.overdue = readers.summary.months.draft_overdue(ledger.state());
             for event in readers
                 .summary
                 .months

@@ -56,7 +56,9 @@ pub use certificate::{
 pub use changes::{BrowserChange, ChangeReport, ChangedField, ComparedBill, ComparedMonth};
 pub use days::{Day, Days, StorageGain, TradingEffects};
 pub use declarations::{Declaration, Declarations};
-pub use draft::{Draft, DraftBill, DraftMonth, DraftResponse, Flag, FlagKind, Position, PriceName};
+pub use draft::{
+    Draft, DraftBill, DraftMonth, DraftResponse, DraftShare, Flag, FlagKind, Position, PriceName,
+};
 pub use event::{EventOutcome, EventPending, EventReceipts, EventState, ItemOutcome, KeyStatus};
 pub use evidence::{
     EvidenceCounts, EvidenceGiven, EvidenceHead, EvidenceItem, EvidenceList, EvidencePlace,

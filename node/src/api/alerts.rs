@@ -16,9 +16,9 @@ use wattle_formats::hash::Hash;
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Role};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::samples::is_daylight;
-use wattle_office::Park;
 use wattle_office::plan::derive;
 use wattle_office::records::{LedgerRecords, LogInputs};
+use wattle_office::{Park, price_basis};
 use wattle_ordered::Map;
 use wattle_reports::account::Customer;
 use wattle_reports::alerts::{
@@ -26,6 +26,7 @@ use wattle_reports::alerts::{
 };
 use wattle_reports::checks::draft::unclosed_months;
 use wattle_reports::payment::Date;
+use wattle_reports::receivables;
 use wattle_state::State;
 use wattle_words::language::Language;
 
@@ -33,7 +34,7 @@ use super::efficiency::reminders;
 use super::failure::Failure;
 use super::history::indexed;
 use super::months::{change_details, invoices_of};
-use super::registry::registry_of;
+use super::registry::{registry_of, shared_registry};
 use super::{Api, draft, faults, usage};
 use crate::event_loop::{self, View};
 
@@ -250,11 +251,26 @@ async fn collect(api: &Api, only: Option<ParticipantId>) -> Result<Vec<Alert>, F
         if let Some(customer) = own.customer.as_ref().filter(is_counted)
             && accounts.is_known
         {
-            alerts.extend(own.recipient.balance(customer, &credit, own.version.0));
+            let today = own.version.0;
+            let alert = own.recipient.balance(customer, &credit, today);
+            let is_unbilled = alert.is_some() && receivables::overdue(customer, today).is_empty();
+            if !is_unbilled || !has_unstated_prices(api, id).await? {
+                alerts.extend(alert);
+            }
         }
     }
     alerts.sort_by_key(|alert| (alert.kind(), Reverse(alert.entry)));
     Ok(alerts)
+}
+
+/// Nobody is asked to top up for charges at such prices.
+async fn has_unstated_prices(api: &Api, id: ParticipantId) -> Result<bool, Failure> {
+    let shared = api.clone();
+    api.ask(move |view| {
+        let registry = shared_registry(&shared, view);
+        price_basis::is_unstated(id, Park::of(view.ledger(), &registry))
+    })
+    .await
 }
 
 /// The months that have ended and would close without some derived actions, with their starts.
@@ -269,12 +285,7 @@ async fn unsigned_months(api: &Api) -> Result<Vec<(LocalMonth, DeliveryInterval)
         let Some((months, ledger, registry)) = found else {
             return Ok(Vec::new());
         };
-        let now = DeliveryInterval::containing(ledger.state().clock().time);
-        let park = Park {
-            genesis: ledger.genesis(),
-            registry: &registry,
-            now,
-        };
+        let park = Park::of(&ledger, &registry);
         let derived = derive::due(park, &LedgerRecords::new(&ledger, park, LogInputs::none()));
         let first = derived.iter().filter_map(|it| it.month).min();
         let due = months

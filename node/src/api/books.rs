@@ -8,10 +8,10 @@ use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, IntervalRange, Timestamp};
-use wattle_office::records::ChangeLog;
+use wattle_office::records::{ChangeLog, ParkBooks, ProposedMonths};
 use wattle_ordered::Set;
 use wattle_state::State;
-use wattle_state::billing::MonthDraft;
+use wattle_state::ledger::Ledger;
 
 use super::Api;
 use super::declarations::DeclarationLog;
@@ -74,7 +74,7 @@ pub(super) struct ParkHistory {
     /// The events that the ledger reports as corrections, although they correct nothing.
     first_entries: Set<u64>,
     /// The treasurer's items, until an entry or a draft changes them.
-    pub(super) items: Option<(Weak<[MonthDraft]>, ChangeReport)>,
+    pub(super) items: Option<(Weak<ProposedMonths>, ChangeReport)>,
     /// The number of entries that it covers.
     size: u64,
 }
@@ -84,13 +84,23 @@ pub(super) async fn with_park_books<T: Send + 'static>(
     api: &Api,
     work: impl FnOnce(&mut Books, &State) -> T + Send + 'static,
 ) -> Result<T, Failure> {
-    with_park_history(api, |history, state| work(&mut history.books, state)).await
+    with_park_history(api, |history, ledger| {
+        work(&mut history.books, ledger.state())
+    })
+    .await
 }
 
-/// The same with the changes that browsers made.
+/// A copy of the books, with the office's limit.
+pub(super) async fn park_books(api: &Api) -> Result<ParkBooks, Failure> {
+    let books = with_park_books(api, |books, _| books.clone()).await?;
+    let limit = super::reconciliation::limit(api);
+    Ok(ParkBooks { books, limit })
+}
+
+/// The same as [`with_park_books`], with the changes that browsers made.
 pub(super) async fn with_park_history<T: Send + 'static>(
     api: &Api,
-    work: impl FnOnce(&mut ParkHistory, &State) -> T + Send + 'static,
+    work: impl FnOnce(&mut ParkHistory, &Ledger) -> T + Send + 'static,
 ) -> Result<T, Failure> {
     let mut shared = Arc::clone(&api.books).lock_owned().await;
     let find = |view: &View| {
@@ -147,7 +157,7 @@ pub(super) async fn with_park_history<T: Send + 'static>(
                 cached.size = index + 1;
             }
         }
-        let result = work(&mut cached, ledger.state());
+        let result = work(&mut cached, &ledger);
         *shared = cached;
         Ok(result)
     })
@@ -156,9 +166,9 @@ pub(super) async fn with_park_history<T: Send + 'static>(
 
 /// The events that correct nothing, by the verifier's rule. A sharing rate is judged at the close.
 pub(super) async fn first_entries(api: &Api) -> Result<Set<u64>, Failure> {
-    with_park_history(api, |history, state| {
+    with_park_history(api, |history, ledger| {
         let mut inputs = ReconciliationInputs::default();
-        state.observe(&mut inputs, &history.books, &[]);
+        ledger.state().observe(&mut inputs, &history.books, &[]);
         let unexplained = history.books.unexplained_entries(&inputs);
         history
             .first_entries

@@ -8,8 +8,7 @@ use wattle_client::api::{ChangeReport, RegisteredTariff};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_office::Park;
-use wattle_office::records::{ChangeInputs, WEIGHTED_MONTHS};
-use wattle_state::billing::MonthDraft;
+use wattle_office::records::{ChangeInputs, ProposedMonths, WEIGHTED_MONTHS};
 
 use super::access::Reader;
 use super::books::with_park_history;
@@ -78,7 +77,8 @@ pub(super) async fn items(api: &Api) -> Result<ChangeReport, Failure> {
 
 /// Whether browsers have changed anything, and a month has ended that is not closed yet.
 async fn needs_draft(api: &Api) -> Result<bool, Failure> {
-    with_park_history(api, |history, state| {
+    with_park_history(api, |history, ledger| {
+        let state = ledger.state();
         let now = DeliveryInterval::containing(state.clock().time);
         let month = LocalMonth::of(now, state.registry.utc_offset_minutes());
         !history.changes.is_empty() && state.oldest_open_month().is_some_and(|it| it < month)
@@ -101,21 +101,16 @@ async fn add_latest_curves(api: &Api) -> Result<(), Failure> {
 async fn report(
     api: &Api,
     payee: Option<ParticipantId>,
-    drafts: Arc<[MonthDraft]>,
+    drafts: Arc<ProposedMonths>,
 ) -> Result<ChangeReport, Failure> {
     add_latest_curves(api).await?;
     let shared = api.clone();
     let registry = api.ask(move |view| registry_of(&shared, view)).await?;
-    let genesis = api.genesis.clone();
+    let limit = super::reconciliation::limit(api);
 
-    with_park_history(api, move |history, state| {
-        let now = DeliveryInterval::containing(state.clock().time);
-        let park = Park {
-            genesis: &genesis,
-            registry: &registry,
-            now,
-        };
-        let inputs = ChangeInputs::new(park, state, &history.books, &drafts);
+    with_park_history(api, move |history, ledger| {
+        let copy = drafts.park(ledger, Park::of(ledger, &registry), &history.books, limit);
+        let inputs = ChangeInputs::new(copy.park(), copy.state(), copy.books(), &drafts.drafts);
         if let Some(payee) = payee {
             return history.changes.statement(payee, inputs);
         }

@@ -41,6 +41,12 @@ pub(super) async fn state(
     snapshot(&api, month).await.map(bytes)
 }
 
+/// `GET /v1/books`.
+pub(super) async fn books(State(api): State<Api>, reader: Reader) -> Result<Response, Failure> {
+    reader.check_office()?;
+    Ok(bytes(super::books::park_books(&api).await?.encode()))
+}
+
 /// The current state, or the one in which a month was locked.
 pub(super) async fn snapshot(api: &Api, month: Option<LocalMonth>) -> Result<Vec<u8>, Failure> {
     let turn = STATE_PERMIT

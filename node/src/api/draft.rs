@@ -11,21 +11,25 @@ use std::time::{Duration, Instant};
 
 use axum::Json;
 use axum::extract::{RawQuery, State};
-use wattle_client::api::{Draft, DraftResponse, Extent, Invoice, Position};
+use wattle_client::api::{Draft, DraftResponse, Invoice, Position, Registry};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
 use wattle_market::units::Money;
+use wattle_office::Park;
+use wattle_office::records::{ParkBooks, Proposal, ProposedMonths, Rehearsed};
 use wattle_ordered::Map;
-use wattle_reports::checks::draft::{is_available, review};
-use wattle_state::billing::MonthDraft;
+use wattle_reports::checks::draft::is_available;
 use wattle_state::journal::AccountId;
+use wattle_state::ledger::Ledger;
 
 use super::Api;
 use super::access::Reader;
 use super::billing::scope;
+use super::books::park_books;
 use super::extent::extent;
 use super::failure::Failure;
 use super::query::Parameters;
+use super::registry::shared_registry;
 use crate::event_loop::View;
 use crate::panics::{Bug, contain, contain_future};
 
@@ -56,7 +60,7 @@ pub(super) struct Drafts {
 struct CachedDraft {
     draft: Draft,
     /// The facts behind it, from which its months are reconciled.
-    months: Arc<[MonthDraft]>,
+    months: Arc<ProposedMonths>,
     intervals: Arc<Intervals>,
     /// The next interval of final settlement, which posts what the draft counts as unbilled.
     next_final: Option<DeliveryInterval>,
@@ -72,22 +76,29 @@ struct FailedDraft {
 
 impl CachedDraft {
     fn calculate(
-        state: &wattle_state::State,
-        log: Extent,
+        ledger: &Ledger,
+        registry: &Registry,
+        books: Option<&ParkBooks>,
         visitors: &[ParticipantId],
     ) -> CachedDraft {
         #[cfg(test)]
         crate::panics::tests::trip("draft");
         let start = Instant::now();
-        let (draft, intervals) = Intervals::draft(state, visitors);
-        let reviewed = review(state, &draft, log);
+        let mut latest = None;
+        let mut copy = Rehearsed::new(ledger, Park::of(ledger, registry), books);
+        let proposal = Proposal::of(&mut copy, &mut |state| {
+            latest = None;
+            let (draft, intervals) = Intervals::draft(state, visitors);
+            latest = Some(intervals);
+            draft
+        });
         let elapsed = start.elapsed();
 
         CachedDraft {
-            draft: reviewed,
-            months: draft.months.into(),
-            intervals: Arc::new(intervals),
-            next_final: state.runs.course().map(|course| course.next),
+            draft: proposal.draft,
+            months: Arc::new(proposal.months),
+            intervals: Arc::new(latest.expect("a proposal has a draft")),
+            next_final: ledger.state().runs.course().map(|course| course.next),
             reusable_until: (elapsed > SLOW).then(|| start + elapsed * REUSE_FACTOR),
         }
     }
@@ -194,14 +205,14 @@ pub(super) async fn latest_intervals(api: &Api) -> Result<Option<Arc<Intervals>>
 }
 
 /// The months of the latest draft, without starting a new one.
-pub(super) async fn latest_months(api: &Api) -> Result<Arc<[MonthDraft]>, Failure> {
+pub(super) async fn latest_months(api: &Api) -> Result<Arc<ProposedMonths>, Failure> {
     Ok(latest(api)
         .await?
         .map_or_else(Arc::default, |it| Arc::clone(&it.months)))
 }
 
 /// The months of the latest draft, if it was calculated from exactly this many entries.
-pub(super) fn months_at(api: &Api, entries: u64) -> Option<Arc<[MonthDraft]>> {
+pub(super) fn months_at(api: &Api, entries: u64) -> Option<Arc<ProposedMonths>> {
     let latest = api.drafts.latest().clone()?;
     (latest.draft.log.committed == entries).then(|| Arc::clone(&latest.months))
 }
@@ -316,11 +327,12 @@ async fn wait_for(
         let (Ok(mut turn), None) = (turn.await, cached()) else {
             break;
         };
-        let copy = api.ask(|view| {
-            let state = view.ledger().state().clone();
-            (state, extent(view), view.index.office_changed())
+        let shared = api.clone();
+        let copy = api.ask(move |view| {
+            let registry = shared_registry(&shared, view);
+            (view.ledger().clone(), registry, view.index.office_changed())
         });
-        let (state, log, office_changed) = copy.await?;
+        let (ledger, registry, office_changed) = copy.await?;
 
         turn.take_if(|failed| {
             failed.ended.elapsed() >= RETRY_PAUSE || failed.entries < office_changed
@@ -329,18 +341,24 @@ async fn wait_for(
             return Err(Bug.into());
         }
 
+        let mut books = None;
+        if ParkBooks::are_needed(&registry) {
+            books = Some(park_books(api).await?);
+        }
+
         let drafts = Arc::clone(&api.drafts);
         // Unlike a blocking task, a detached thread does not delay shutdown.
         let thread = std::thread::Builder::new()
             .name("draft".to_owned())
             .spawn(move || {
                 let visitors = drafts.visitors().clone();
-                match contain(|| CachedDraft::calculate(&state, log, &visitors)) {
+                let books = books.as_ref();
+                match contain(|| CachedDraft::calculate(&ledger, &registry, books, &visitors)) {
                     Ok(calculated) => *drafts.latest() = Some(Arc::new(calculated)),
                     Err(Bug) => {
                         *turn = Some(FailedDraft {
                             ended: Instant::now(),
-                            entries: log.committed,
+                            entries: registry.log.committed,
                         });
                     }
                 }
@@ -381,7 +399,7 @@ fn suits_pages(
 pub(super) async fn months(
     api: &Api,
     entries: Option<u64>,
-) -> Result<Option<Arc<[MonthDraft]>>, Failure> {
+) -> Result<Option<Arc<ProposedMonths>>, Failure> {
     if request(api, entries.or(Some(u64::MAX))).await? {
         return Ok(None);
     }

@@ -48,7 +48,7 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
     let shared = api.clone();
     let find = move |view: &View| {
         let index = &view.index;
-        let records = |id: &ParticipantId| [index.lease_reasons(*id), index.contacts(*id)];
+        let records = |id: &ParticipantId| [index.lease_reasons(*id), index.bill_details(*id)];
         let reasons: Vec<_> = ids.iter().flat_map(records).collect();
         let ever = |id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX));
         let own = |id| {
@@ -122,7 +122,7 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
                     ..Invoices::of(id, &own, offset)
                 };
                 changes.personalize(&mut all.backdated, id, &registry);
-                changes.add_replaced_bands(&mut all.invoices);
+                changes.complete(&mut all.invoices);
                 with_entry_dates(all, &times)
             });
             Ok(all.collect())

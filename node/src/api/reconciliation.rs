@@ -1,6 +1,7 @@
 //! The reconciliation of closed and drafted months.
 
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 use std::{fs, io};
 
 use axum::Json;
@@ -8,15 +9,14 @@ use axum::extract::{RawQuery, State};
 use wattle_client::api::ReconciliationResponse;
 use wattle_formats::books::{MonthTotals, Reconciliation, ResaleLimit};
 use wattle_formats::saved_text;
-use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
+use wattle_market::interval::{IntervalRange, LocalMonth};
 use wattle_office::Park;
-use wattle_office::records::reconcile_drafts;
 use wattle_reports::accounting::Settings;
 use wattle_reports::checks::reconciliation::{Accounts, closed};
 use wattle_state::billing::Rehearsal;
 
 use super::access::Reader;
-use super::books::with_park_books;
+use super::books::{with_park_books, with_park_history};
 use super::failure::Failure;
 use super::query::Parameters;
 use super::registry::registry_of;
@@ -56,7 +56,7 @@ pub(super) async fn response(
         draft::months(api, entries).await?
     } else {
         add_load_curve(api, month).await?;
-        Some(Vec::new().into())
+        Some(Arc::default())
     };
     let Some(drafts) = drafts else {
         response.pending = true;
@@ -64,29 +64,27 @@ pub(super) async fn response(
     };
     let shared = api.clone();
     let registry = api.ask(move |view| registry_of(&shared, view)).await?;
-    let genesis = api.genesis.clone();
-    let reconcile = with_park_books(api, move |books, state| {
-        let through = &drafts[..drafts.partition_point(|it| it.month <= month)];
-        let own = closed(books, state, |it| it == month).pop();
+    let limit = limit(api);
+    let reconcile = with_park_history(api, move |history, ledger| {
+        let own = closed(&history.books, ledger.state(), |it| it == month).pop();
         own.or_else(|| {
-            let now = DeliveryInterval::containing(state.clock().time);
-            let park = Park {
-                genesis: &genesis,
-                registry: &registry,
-                now,
-            };
-            reconcile_drafts(books, (state, park), through)
-                .pop()
-                .filter(|it| it.month == month)
+            let through = drafts.drafts.partition_point(|it| it.month <= month);
+            let copy = drafts.park(ledger, Park::of(ledger, &registry), &history.books, limit);
+            let mut all = copy.reconcile(&drafts.drafts[..through]);
+            all.pop().filter(|it| it.month == month)
         })
     });
     response.reconciliation = reconcile.await?;
     if let Some(month) = &mut response.reconciliation {
-        // A mistake in the file is reported when the documents are made.
-        let limit = settings(api).map(|it| ResaleLimit::new(it.markup_limit_bp, true));
-        month.apply_limit(limit.unwrap_or_default());
+        month.apply_limit(limit);
     }
     Ok(response)
+}
+
+/// The office's limit on resale prices. A mistake in its file is reported when the documents are
+/// made.
+pub(super) fn limit(api: &Api) -> ResaleLimit {
+    settings(api).map_or_default(|it| ResaleLimit::new(it.markup_limit_bp, true))
 }
 
 /// The node's books read no settlements, so a closed month's load curve is drafted once from the
@@ -135,7 +133,7 @@ pub(super) async fn accounts(
 ) -> Result<Accounts, Failure> {
     let drafts = draft::latest_months(api).await?;
     with_park_books(api, move |books, state| {
-        let whole = &drafts[..drafts.partition_point(|it| it.is_complete)];
+        let whole = &drafts.drafts[..drafts.drafts.partition_point(|it| it.is_complete)];
         Accounts::new(books, state, whole, months)
     })
     .await

@@ -51,7 +51,7 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         _ if path.starts_with("/office") => &[Office],
         _ if path.starts_with("/tile/entries") || path == "/export.zip" => &[Office],
         "/v1/time" | "/v1/entries" | "/v1/reconciliation" | "/v1/references/{hash}" => &[Office],
-        "/v1/state" | "/v1/corrections/{hash}" | "/v1/backup/report" => &[Office],
+        "/v1/state" | "/v1/books" | "/v1/corrections/{hash}" | "/v1/backup/report" => &[Office],
         "/v1/tls-certificate" | "/v1/requests" | "/v1/changes" | "/v1/log" => &[Office],
         "/v1/addresses/hint" | "/v1/faults/details" | "/v1/leaves" => &[Office],
         "/v1/trust/network-key" => &[Office],

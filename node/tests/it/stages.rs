@@ -117,6 +117,7 @@ const TABLE: &[(&str, StageReporting)] = &[
         Own("", &["months", "other_changes", "pending"]),
     ),
     ("/v1/corrections/{hash}", Not(BYTES)),
+    ("/v1/books", Not("the input of a calculation")),
     ("/v1/state", Not("a snapshot, which includes its own size")),
     ("/v1/draft", Own("", &["pending", "draft"])),
     (

@@ -8,6 +8,7 @@ from .rules import DAY, HOUR, require, settlement_due
 
 REVIEW_MS = 72 * HOUR
 DEADLINE_MS = (28 * 24 - 1) * HOUR
+EXTENSION_MS = (180 - 28) * 24 * HOUR
 
 
 class Approval(LedgerPart):
@@ -55,7 +56,8 @@ class Approval(LedgerPart):
 
     def is_overdue(self, month: int) -> Any:
         deadline = self.state.get(f.T_DEADLINES, month)
-        return deadline is not None and self.state.get(f.T_BILLING).running >= deadline
+        extension = EXTENSION_MS if (self.state.get(f.T_EDITION) or 0) >= 11 else 0
+        return deadline is not None and self.state.get(f.T_BILLING).running >= deadline + extension
 
     def billing_due(self, at: int) -> Any:
         """When an interval's final settlement is due, or None if the earlier rules decide."""
@@ -83,7 +85,7 @@ class Approval(LedgerPart):
         lock = self.state.get(f.T_LOCK)
         require(lock and self.month_of(lock.last) == month, 415)
         time = self.deadline_time() if self.is_leased(lock.last) else self.time
-        require(time < lock.closes_at and not self.is_overdue(month), 415)
+        require(lock.approved and time < lock.closes_at and not self.is_overdue(month), 415)
         self.state.clear(f.T_LOCK)
         self.state.clear(f.T_CLOSING)
         self.state.drop(f.T_READING_PERIODS, month)

@@ -4,7 +4,7 @@ from . import formats as f
 from .browsers import covers
 from .codec import Malformed, UnknownRule, decode, decode_start
 from .ed25519 import signature_holds
-from .recovery import new_key
+from .recovery import EDITION, new_key
 from .rules import split_signature
 
 
@@ -181,7 +181,7 @@ def _check_event(at, fields, park, keys, fail):
         fail("key validity", at, "key %s was revoked before" % event.author.hex())
     elif event.author in keys.grants:
         current = [terms for _, terms in keys.grants[event.author].values() if keys.time < terms.expires]
-        if not any(0 not in outcome or covers(terms, event.author, action) for terms in current):
+        if not any(0 not in outcome or covers(it, event.author, action, EDITION) for it in current):
             fail("key validity", at, "browser key %s had expired or lacked permission" % event.author.hex())
     for done in f.accepted(action, outcome):
         keys.apply(event.author, *done)

@@ -65,13 +65,14 @@ def unowned_prefix(meter: int, replaced: int | None) -> bytes:
     return hashlib.sha256(b"wattle/unowned-key/v0\n" + subject).digest()[:30]
 
 
-def covers(terms: Any, author: bytes, action: Any) -> Any:
+def covers(terms: Any, author: bytes, action: Any, edition: int) -> Any:
     listed = any(action[0] in ALLOWED[it] for it in terms.limits.permissions)
     if action[0] == f.RECORD:
         tariffs = any(f.SET_TARIFF in ALLOWED[it] for it in terms.limits.permissions)
         approval = APPROVAL in terms.limits.permissions
         requests = approval or TENANCIES in terms.limits.permissions
         kinds = {0: approval, 1: tariffs, 4: approval, 5: requests, 6: requests}
+        kinds[27] = approval and edition >= 11
         return kinds.get(action[1].kind, False)
     if action[0] == f.BACKDATE:
         return TENANCIES in terms.limits.permissions and unwrapped(action)[0] in MOVES
@@ -177,7 +178,7 @@ class Browsers(LedgerPart):
         grants = [
             it
             for it in self.current_grants(event.author)
-            if covers(it.terms, event.author, event.action)
+            if covers(it.terms, event.author, event.action, self.state.get(f.T_EDITION) or 0)
             or (needed in it.terms.limits.permissions and self.is_recent(it))
         ]
         require(grants, 100)

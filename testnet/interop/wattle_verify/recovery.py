@@ -8,7 +8,7 @@ from .ed25519 import key_accepted, signature_holds
 from .members import KEYS_AT, MAX_NODE_ID, MAX_NODES, MAX_VOTERS
 from .rules import require
 
-EDITION = 10
+EDITION = 11
 OPERATIONS = ("set_key", "replace_office", "restore", "finish")
 
 

@@ -20,10 +20,13 @@ pub(crate) const EXCESS: &str = "excess";
 /// The name of the part that lists the months whose energy is given by registers at their ends.
 pub(crate) const READ_MONTHS: &str = "read-months";
 
-/// What each tenant paid in each closed month, to which any limit can be applied.
+/// What each tenant paid in each closed or overdue month, to which any limit can be applied.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(crate) struct ParkExcess {
     pub(crate) months: Vec<(LocalMonth, Overcharge)>,
+    /// The overdue months, whose amounts are those of their drafts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) drafted: Vec<LocalMonth>,
     pub(crate) participants: Vec<Participant>,
 }
 

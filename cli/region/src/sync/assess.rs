@@ -5,7 +5,7 @@ use super::sources::{Kind, SourceProgress};
 use crate::collect::Estimated;
 use crate::manifest::Health;
 use crate::status::{Condition, SourceState};
-use wattle_formats::limits::{APPROVAL_MS, LOCK_MS};
+use wattle_formats::limits::CLOSE_DUE_MS;
 use wattle_market::interval::Timestamp;
 use wattle_state::ledger::Ledger;
 
@@ -21,14 +21,14 @@ const RECOVERED_MS: u64 = 30 * 24 * HOUR_MS;
 pub(super) fn health(ledger: &Ledger, recent: Estimated) -> Health {
     let state = ledger.state();
     let offset = ledger.genesis().body().utc_offset_minutes;
-    // The ledger's own deadline pauses while the nodes are down. The regulator's does not.
+    // The ledger waits longer for an approval, and pauses while the nodes are down.
     let close_due = state.runs.course().map(|course| {
         if state.rules_at(course.next).is_billing() {
             course
                 .next
                 .last_of_month(offset)
                 .end()
-                .plus_millis(APPROVAL_MS + LOCK_MS)
+                .plus_millis(CLOSE_DUE_MS)
         } else {
             state
                 .month_close_at()

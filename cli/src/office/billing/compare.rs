@@ -5,20 +5,18 @@ use std::path::Path;
 
 use tr::tr;
 use wattle_client::Client;
-use wattle_client::api::{Draft, DraftMonth, Registry};
+use wattle_client::api::{Draft, DraftMonth};
 use wattle_defaults::park::OPERATOR_NAMES;
 use wattle_files::{Field, ListRow};
 use wattle_formats::registration::ParticipantId;
+use wattle_office::Park;
 use wattle_office::plan::documents::Detail;
-use wattle_office::review::Impact;
-use wattle_office::{Park, Records};
 use wattle_reports::account::Customer;
 use wattle_reports::comparison::{ComparedFigures, Comparison};
 use wattle_words::amount;
 
 use crate::shared::arguments::{participant, values};
 use crate::shared::client::accounts;
-use crate::shared::client::records::NodeRecords;
 use crate::shared::files::layout;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
@@ -94,19 +92,6 @@ pub(super) fn run(
         comparison.add_unregistered(name.to_owned(), figures);
     }
     Ok(comparison)
-}
-
-/// Runs a comparison with records that can try the month's shared energy on a copy of the ledger.
-pub(super) fn with_trials<T>(
-    park: &crate::shared::client::park::Park<'_>,
-    registry: &Registry,
-    compare: impl FnOnce(&mut dyn Records) -> T,
-) -> Result<T, Failure> {
-    let records =
-        NodeRecords::of_keys(park, registry, Some(&park.reader_key()?), &BTreeMap::new())?;
-    records
-        .with_trial_from(Some(Impact::Replacement))
-        .run(compare)
 }
 
 /// The tenant with this legal or registered name.

@@ -31,8 +31,9 @@ pub(super) fn run(
         DocumentCommand::Bills {
             files,
             notices: true,
+            yes,
             ..
-        } => files::notices(files, books()?, output),
+        } => files::notices(files, *yes, books()?, output),
         DocumentCommand::Bills {
             files, draft: true, ..
         } => files::drafts(files, &books()?, output),

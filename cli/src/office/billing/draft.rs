@@ -6,24 +6,22 @@ use std::path::{Path, PathBuf};
 
 use tr::tr;
 use wattle_analysis::opening::Opening;
-use wattle_client::api::{Draft, DraftMonth, Extent, MonthState, Registry};
+use wattle_client::api::{Draft, DraftMonth, Extent, MonthState, Registry, WaitingRequest};
 use wattle_client::{Client, ClientError};
 use wattle_formats::books::{Reconciliation, ResaleLimit};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
-use wattle_formats::record::{Audience, Record, SharedEnergy};
+use wattle_formats::record::{Audience, Record};
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
-use wattle_office::billing_sheet::add_pending_share;
+use wattle_market::interval::LocalMonth;
+use wattle_office::bills::fingerprint;
 use wattle_office::plan::DoubtKind;
 use wattle_office::plan::approval::{self, Review, Unsigned, Warning};
-use wattle_office::plan::derive::Derived;
 use wattle_office::plan::documents::Detail;
 use wattle_office::plan::gap_profile::GapProfiles;
 use wattle_office::plan::{pass_on, shared_energy};
-use wattle_office::records::{Notices, reconcile_drafts, registry_of};
+use wattle_office::records::{ParkBooks, Proposal, Rehearsed, registry_of};
 use wattle_reports::checks::billing::stage;
-use wattle_reports::checks::draft;
 use wattle_reports::closing::Closing;
 use wattle_reports::draft::DraftReport;
 use wattle_words::document::Report as _;
@@ -39,7 +37,7 @@ use crate::shared::changes::review::Gate;
 use crate::shared::changes::review::derived;
 use crate::shared::client::accounts;
 use crate::shared::client::park::{Park, TREASURER_KEY, WhoArgs};
-use crate::shared::client::records::{NodeRecords, if_available};
+use crate::shared::client::records::{if_available, with_records};
 use crate::shared::client::restore::bills;
 use crate::shared::exports::verified;
 use crate::shared::files::settings::Settings;
@@ -57,9 +55,8 @@ pub(super) fn show(
     let (client, participant) = reader(&args.who, park)?;
     let draft = client.draft(participant)?.ok_or_else(no_draft)?;
     let month = select(&draft, args.month)?;
-    warn_of_shared_energy(month, park, registry);
     if let Some(path) = &args.compare {
-        let mut comparison = compare::run(
+        let comparison = compare::run(
             path.as_path(),
             &args.words[..],
             park.settings,
@@ -68,17 +65,6 @@ pub(super) fn show(
             &client,
             park.office(registry),
         )?;
-        if let Some(reconciled) = if_available(client.reconciliation(month.status.month))?.flatten()
-        {
-            compare::with_trials(park, registry, |records| {
-                add_pending_share(
-                    &mut comparison,
-                    (month, &reconciled),
-                    park.office(registry),
-                    records,
-                );
-            })?;
-        }
         return output.report(&comparison, args.format);
     }
     let whole = participant
@@ -96,25 +82,25 @@ pub(super) fn show(
     let office = park.office(registry);
     let mut remarks = approval::price_remarks(month, reconciled.as_ref(), tenant, office);
     if reconciled.is_some() {
-        let derived = derived::missing(park, registry, &park.reader_key()?)?;
-        let all = problems(
+        let key = park.reader_key()?;
+        let unsigned = Unsigned {
+            requests: &requests(&client)?,
+            derived: &derived::missing(park, registry, &key)?,
+            is_signable: true,
+        };
+        let all = approval::problems(
             month,
-            reconciled.as_ref(),
-            &derived,
-            // The approval adds the shared energy.
-            derived.is_empty(),
-            &client,
-            park,
-            registry,
-        )?
-        .1;
+            considered(reconciled.as_ref(), park),
+            unsigned,
+            office,
+        );
         remarks = input_remarks(month, reconciled.as_ref(), &all, office);
         let findings = reconciled
             .iter()
             .flat_map(|own| pass_on::findings(own, office));
         remarks.extend(findings);
-        remarks.extend(compare::with_trials(park, registry, |records| {
-            GapProfiles::of(month, office, records).remarks(records)
+        remarks.extend(with_records(park, registry, &key, |records| {
+            GapProfiles::of(std::slice::from_ref(month), &[], office, records).guesses
         })?);
         warn_without_payee(&client, office)?;
     }
@@ -166,47 +152,44 @@ fn print(
     })
 }
 
-/// Applies the limit in this computer's accounting settings, if it has any.
+/// The limit in this computer's accounting settings, if it has any.
+fn own_limit(settings: &Settings) -> Result<Option<ResaleLimit>, Failure> {
+    let own = settings_file(None, settings)?.map(|path| read_settings(Some(path), settings));
+    Ok(own
+        .transpose()?
+        .map(|it| ResaleLimit::new(it.markup_limit_bp, true)))
+}
+
 fn with_own_limit(
     mut month: Option<Reconciliation>,
     settings: &Settings,
 ) -> Result<Option<Reconciliation>, Failure> {
-    if let Some((month, path)) = month.as_mut().zip(settings_file(None, settings)?) {
-        let own = read_settings(Some(path), settings)?;
-        month.apply_limit(ResaleLimit::new(own.markup_limit_bp, true));
+    if let Some(month) = &mut month
+        && let Some(limit) = own_limit(settings)?
+    {
+        month.apply_limit(limit);
     }
     Ok(month)
 }
 
-/// What an approval considers, and the problems that it would override.
-fn problems<'a>(
-    month: &DraftMonth,
-    reconciliation: Option<&'a Reconciliation>,
-    derived: &[Derived],
-    is_signable: bool,
-    client: &Client,
-    park: &Park<'_>,
-    registry: &Registry,
-) -> Result<(Review<'a>, Vec<Warning>), Failure> {
-    let edition = park.status.edition.park;
-    let considered = Review {
+fn considered<'a>(reconciliation: Option<&'a Reconciliation>, park: &Park<'_>) -> Review<'a> {
+    Review {
         reconciliation,
-        edition,
-    };
-    let requests = if_available(client.requests())?
+        edition: park.status.edition.park,
+    }
+}
+
+fn requests(client: &Client) -> Result<Vec<WaitingRequest>, Failure> {
+    Ok(if_available(client.requests())?
         .unwrap_or_default()
-        .requests;
-    let unsigned = Unsigned::new(&requests, derived).signable(is_signable);
-    Ok((
-        considered,
-        approval::problems(month, considered, unsigned, park.office(registry)),
-    ))
+        .requests)
 }
 
 pub(super) fn offline(
     args: &DraftArgs,
     export: &Path,
     policy: &PathBuf,
+    settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     output.check_format(args.format != ReportFormat::Text)?;
@@ -225,16 +208,10 @@ pub(super) fn offline(
         committed: size,
         sealed: size,
     };
-    let drafted = state.clone().into_draft();
-    let mut draft = draft::review(state, &drafted, log);
     let tenant = args.who.participant.as_ref();
     let tenant = tenant
         .map(|name| participant::resolve_in(&names, name))
         .transpose()?;
-    if let Some(tenant) = tenant {
-        draft = draft.of_participant(tenant);
-    }
-    let month = select(&draft, args.month)?;
 
     let opening = Opening::read(&directory)?;
     let mut records = Vec::new();
@@ -242,16 +219,23 @@ pub(super) fn offline(
         records.extend(public_record(&entry?.entry));
     }
     let registry = registry_of(&ledger, records.iter(), log);
-    let park = wattle_office::Park {
-        genesis: ledger.genesis(),
-        registry: &registry,
-        now: DeliveryInterval::containing(state.clock().time),
-    };
+    let park = wattle_office::Park::of(&ledger, &registry);
 
+    let books = ParkBooks {
+        books: opening.books()?,
+        limit: own_limit(settings)?.unwrap_or_default(),
+    };
+    let mut copy = Rehearsed::new(&ledger, park, Some(&books));
+    let Proposal {
+        mut draft, months, ..
+    } = Proposal::of(&mut copy, &mut |it| it.clone().into_draft());
     let mut reconciled = Vec::new();
-    if tenant.is_none() {
-        reconciled = reconcile_drafts(&opening.books()?, (state, park), &drafted.months);
+    match tenant {
+        Some(tenant) => draft = draft.of_participant(tenant),
+        None => reconciled = copy.reconcile(&months.drafts),
     }
+
+    let month = select(&draft, args.month)?;
     let own = reconciled.iter().find(|it| it.month == month.status.month);
     let mut remarks = approval::price_remarks(month, own, tenant, park);
     remarks.extend(own.into_iter().flat_map(|own| pass_on::findings(own, park)));
@@ -281,17 +265,11 @@ pub(super) fn approve(
     reasons: &[String],
     consent: Consent,
     park: &Park<'_>,
-    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(TREASURER_KEY)?;
     let client = park.private_client(key.clone());
     let offset = park.offset();
-    let derived = if consent.dry_run {
-        derived::missing(park, registry, &key)?
-    } else {
-        derived::complete_month(park, &key)?
-    };
     let registry = &client.registry()?;
     let draft = client.draft(None)?.ok_or_else(no_draft)?;
     let shown = select(&draft, month)?;
@@ -303,17 +281,24 @@ pub(super) fn approve(
             "wattle billing status",
         ));
     }
-    let reconciled = with_own_limit(client.reconciliation(month)?, park.settings)?;
-    let (considered, mut warnings) = problems(
-        shown,
-        reconciled.as_ref(),
-        &derived,
-        false,
-        &client,
-        park,
-        registry,
-    )?;
-    let remarks = input_remarks(shown, reconciled.as_ref(), &warnings, park.office(registry));
+    let office = park.office(registry);
+    let reconciled = client.reconciliation(month)?;
+    let due = with_records(park, registry, &key, |records| {
+        approval::due(&draft, reconciled.as_ref(), office, records)
+    })?;
+    let mut unsigned = Unsigned {
+        requests: &requests(&client)?,
+        derived: &due,
+        is_signable: false,
+    };
+    let due = unsigned.derived_for(month);
+    let registrar = derived::registrar_for(&due, park, &key)?;
+    unsigned.is_signable = registrar.is_some();
+
+    let reconciled = with_own_limit(reconciled, park.settings)?;
+    let considered = considered(reconciled.as_ref(), park);
+    let mut warnings = approval::problems(shown, considered, unsigned, office);
+    let remarks = input_remarks(shown, reconciled.as_ref(), &warnings, office);
     DraftReport::new(&draft, shown, &registry.participants, offset)
         .reconciled(reconciled.as_ref())
         .with_remarks(remarks)
@@ -323,32 +308,38 @@ pub(super) fn approve(
     let is_approvable = warnings.iter().all(|it| it.kind != DoubtKind::Missing);
     let can_ask = is_approvable && !consent.yes.is_given() && !consent.dry_run;
     explain(&mut warnings, reasons, can_ask.then_some(park.settings));
-    let plan = approval::approve(shown, considered, &warnings, park.office(registry))?;
+    let plan = approval::approve(shown, considered, &warnings, office)?;
     let gate = Gate::with_key(park, registry, consent, key.clone());
-    let Some(recorded) = gate
-        .with_question(tr!("Approve these bills?"))
-        .sign(plan, output)?
-    else {
+    let gate = gate.with_question(tr!("Approve these bills?"));
+    let Some(actions) = gate.confirm(plan, output)? else {
         return review::print_unsigned(output);
     };
-    recorded.print(output)?;
-    super::correct::inputs::import_directory(&client, &key, park)?;
+
+    if let Some(registrar) = registrar {
+        derived::sign(due, registrar, park, registry)?;
+    }
+    let recorded = review::sign_all(actions, &key, park)?.expect("an approval is an action");
+    if recorded.check().is_err() {
+        return recorded.print(output);
+    }
 
     // Readings can arrive between the review and the signature.
     let draft = client.draft(None)?.ok_or_else(no_draft)?;
     let locked = select(&draft, Some(month))?;
-    bills::keep_approved(locked, park)?;
-    inform!("{}", stage(&locked.status, offset));
-    if locked
-        .bills
-        .iter()
-        .map(|own| &own.bill)
-        .ne(shown.bills.iter().map(|own| &own.bill))
-    {
-        review::warn(&tr!(
-            "new data changed the bills during your review; check them with wattle billing draft"
+    if fingerprint(locked) != fingerprint(shown) {
+        park.submit_plain(&key, approval::withdraw(month))?
+            .check()?;
+        return Err(Failure::new(
+            Exit::Refused,
+            tr!("new data changed the bills during your review, so the approval was withdrawn"),
+            "wattle billing approve",
         ));
     }
+
+    recorded.print(output)?;
+    super::correct::inputs::import_directory(&client, &key, park)?;
+    bills::keep_approved(locked, park)?;
+    inform!("{}", stage(&locked.status, offset));
     Ok(())
 }
 
@@ -426,6 +417,10 @@ pub(super) fn closing(
         .ok_or_else(no_draft)?
         .withholding(accounts::withheld(&client, participant)?);
     let office = park.office(registry);
+    for month in &draft.months {
+        approval::check_stated(month, Some(participant), office)?;
+    }
+
     let customer = accounts::customer(&client, participant, office)?;
     let months = draft.months.iter().map(|month| month.status.month);
     let bills = months.filter_map(|month| {
@@ -439,33 +434,8 @@ pub(super) fn closing(
         )
         .transpose()
     });
-    let mut bills = bills.collect::<Result<Vec<_>, _>>()?;
-
-    let mut months = draft.months.iter();
-    let measured = months
-        .any(|it| shared_energy::awaits_approval(it, office))
-        .then(|| measured_share(park, registry));
-    let closing = closing.sharing(&mut bills, measured.transpose()?.flatten(), registry);
+    let bills = bills.collect::<Result<Vec<_>, _>>()?;
     output.document(&closing, &closing.document(&bills), format)
-}
-
-/// The shared energy of a round that is complete, if this computer may read all meters.
-fn measured_share(park: &Park<'_>, registry: &Registry) -> Result<Option<SharedEnergy>, Failure> {
-    let records =
-        NodeRecords::of_keys(park, registry, Some(&park.reader_key()?), &BTreeMap::new())?;
-    let notices = records
-        .ledger()?
-        .and_then(|it| Notices::of(&it, park.office(registry)).ok());
-    Ok(notices.and_then(|it| it.shared_energy))
-}
-
-fn warn_of_shared_energy(month: &DraftMonth, park: &Park<'_>, registry: &Registry) {
-    if shared_energy::awaits_approval(month, park.office(registry)) {
-        review::warn(&tr!(
-            "these drafts do not include the shared energy yet; wattle billing approve adds it, \
-             and shows them again before you confirm"
-        ));
-    }
 }
 
 fn select(draft: &Draft, month: Option<LocalMonth>) -> Result<&DraftMonth, Failure> {

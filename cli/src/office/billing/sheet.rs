@@ -24,12 +24,11 @@ use wattle_words::terminal::paragraph;
 use wattle_words::text::printable;
 
 use super::args::SheetArgs;
-use super::compare;
 use crate::shared::changes::replacement::sign_as_offices;
 use crate::shared::changes::review::Gate;
 use crate::shared::client::accounts;
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
-use crate::shared::client::records::{NodeRecords, if_available, with_records};
+use crate::shared::client::records::{NodeRecords, with_records};
 use crate::shared::files::settings::Settings;
 use crate::shared::files::{layout, meter_file};
 use crate::shared::terminal::failure::{Exit, Failure};
@@ -88,7 +87,7 @@ pub(super) fn run(
     };
 
     let registry = import.park.registry()?;
-    let answers = import.ask_about_payers(&registry)?;
+    let answers = import.ask(&registry)?;
     if !answers.is_empty() {
         import.sheet = read(args, &[words, answers].concat(), settings)?.0;
     }
@@ -153,8 +152,9 @@ impl Import<'_> {
         Ok(converted??)
     }
 
-    /// Asks a terminal about each unclear payer, and returns the answers as options.
-    fn ask_about_payers(&self, registry: &Registry) -> Result<Vec<String>, Failure> {
+    /// Asks a terminal about the reading day and each unclear payer, and returns the answers as
+    /// options.
+    fn ask(&self, registry: &Registry) -> Result<Vec<String>, Failure> {
         let settings = self.park.settings;
         if self.args.consent.yes.is_given() || !question::is_possible(settings) {
             return Ok(Vec::new());
@@ -173,7 +173,13 @@ impl Import<'_> {
             let unanswered = || Failure::usage(tr!("the file was not used"), remedy(row));
             Ok(chosen.ok_or_else(unanswered)?.option.clone())
         };
-        unclear.map(ask).collect()
+        let day = conversion.missing_reading_day().and_then(|_| {
+            let days = conversion.reading_days();
+            let choices = Vec::from_iter(days.iter().map(|day| (day.label.clone(), day)));
+            let chosen = question::choose(settings, &tr!("When are the meters read?"), &choices);
+            Some(Ok(chosen?.option.clone()))
+        });
+        day.into_iter().chain(unclear.map(ask)).collect()
     }
 
     /// Shows what each row is, and stops if one needs an answer.
@@ -322,11 +328,8 @@ impl Import<'_> {
             return Ok(None);
         };
 
-        let reconciled = if_available(client.reconciliation(amounts.month))?.flatten();
         let customers = accounts::customers(&client, office)?;
-        compare::with_trials(&self.park, &registry, |records| {
-            Some(amounts.compare((&draft, reconciled.as_ref()), &customers, office, records))
-        })
+        Ok(Some(amounts.compare(&draft, &customers, office)))
     }
 }
 

@@ -44,7 +44,7 @@ impl Needs {
 }
 
 /// All checks, in the order in which their problems should be fixed.
-const ALL: [(&str, Needs, Finder); 22] = [
+const ALL: [(&str, Needs, Finder); 23] = [
     ("rights of keys and folders", Needs::Nobody, rights),
     (ANSWERS, Needs::Nobody, answers),
     ("nodes are of one park", Needs::Node, park),
@@ -72,6 +72,7 @@ const ALL: [(&str, Needs, Finder); 22] = [
         Needs::Registry,
         only_faults,
     ),
+    ("months are approved", Needs::Registry, only_faults),
     ("meters report", Needs::Node, only_faults),
     ("nobody signed twice", Needs::Node, only_faults),
     ("no signed event waits", Needs::Nobody, outbox),

@@ -300,6 +300,7 @@ fn check_of(code: FaultCode) -> &'static str {
         FaultCode::RecoveryPending => "no recovery is pending",
         FaultCode::MarketHalted | FaultCode::SettlementHeld => "the market is open",
         FaultCode::CalendarMissing => "holidays are known",
+        FaultCode::ApprovalOverdue => "months are approved",
         FaultCode::SpotPricesMissing => "the market's prices are signed",
         FaultCode::MetersSilent | FaultCode::MeterFailed | FaultCode::OffGrid => "meters report",
         FaultCode::EvidenceUnrecorded | FaultCode::KeysFrozen => "nobody signed twice",

@@ -173,7 +173,7 @@ mod tests {
         let mut registry = registry(&[]);
         registry.tariffs = vec![row(0, None, Some(table.prices))];
         assert_eq!(
-            crate::shared::files::published::province(&registry, day(0)),
+            wattle_office::province::of_holidays(&registry, day(0)),
             Some("zhejiang")
         );
         let fix = ["wattle registrar calendar 2026 --province zhejiang"];

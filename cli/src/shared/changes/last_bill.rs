@@ -78,7 +78,7 @@ fn ask(
     settings: &Settings,
 ) -> Option<UtilityLines> {
     let prompt = tr!("Wattle lacks your prices. Copy them from the utility's last bill now?");
-    question::ask_yes_no(settings, &prompt).filter(|is_at_hand| *is_at_hand)?;
+    question::ask_to_proceed(settings, &prompt).filter(|is_at_hand| *is_at_hand)?;
 
     let mut lines = UtilityLines::new(month);
     let hours = ask_hours(utility_lines::proposed_hours(month, park), settings)?;

@@ -92,7 +92,7 @@ pub(crate) fn ratio(
     let reason = args.reason.clone().unwrap_or_default();
     let args = AmendArgs {
         meter,
-        from,
+        from: Some(from),
         rated: None,
         setup,
         no_parent: false,
@@ -135,8 +135,20 @@ pub(crate) fn amend(
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let amendment = amendment(args, installed_meter(rules(registry)?, args.meter)?, park)?;
+    let meter = installed_meter(rules(registry)?, args.meter)?;
     let key = park.key(REGISTRAR_KEY)?;
+    let from = match args.from {
+        Some(from) => from.interval(park.clock())?,
+        None => {
+            let status = park.private_client(key.clone()).billing(None)?;
+            wattle_office::plan::meter_change::ratio_start(
+                meter.meter,
+                &status,
+                park.office(registry),
+            )
+        }
+    };
+    let amendment = amendment(args, meter, from)?;
     let demands = with_records(park, registry, &key, |records| {
         if args.keep_demand {
             Plan::default()
@@ -157,9 +169,8 @@ pub(crate) fn amend(
 fn amendment(
     args: &AmendArgs,
     meter: &InstalledMeter,
-    park: &Park<'_>,
+    from: DeliveryInterval,
 ) -> Result<Amendment, Failure> {
-    let from = args.from.interval(park.clock())?;
     let mut old = meter.setup(from);
     old.parent = old.parent.filter(|_| !args.no_parent);
     let ratio = args.setup.ratio.unwrap_or(meter.ratio(from));

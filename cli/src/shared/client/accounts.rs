@@ -223,7 +223,7 @@ pub(crate) fn summary(
     let position = client.position(id)?;
     let customer = customer(client, id, park)?;
     let mut posted = client.balance(id)?;
-    let summary = documents::balance(&customer, position, &mut posted, park.today());
+    let summary = documents::balance(&customer, position, &mut posted, park);
     Ok((summary, position, posted))
 }
 

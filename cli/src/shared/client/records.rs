@@ -23,7 +23,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::Money;
 use wattle_office::plan::Refusal;
 use wattle_office::plan::correction::{self, Archive, Correction, CorrectionPlan, Pricing};
-use wattle_office::records::{Drafting, trial};
+use wattle_office::records::{Drafting, ParkBooks, trial};
 use wattle_office::review::{Impact, Trial};
 use wattle_office::{MeterKey, Period, Records};
 use wattle_reports::account::Customer;
@@ -34,7 +34,7 @@ use crate::shared::client::hand_readings::join;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY, parts};
 use crate::shared::exports::replay;
 use crate::shared::files::folder;
-use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::progress::Progress;
 
 /// The size limit of the files in [`corrections_directory`].
@@ -165,17 +165,38 @@ impl<'a> NodeRecords<'a> {
             Err(ClientError::Problem(it)) if it.name == RECOVERY_PENDING => Ok(None),
             other => if_available(other).map(Option::flatten),
         };
-        let mut state = self.client().map(download).transpose()?.flatten();
+        let check = SignatureCheck::AlreadyVerified;
+        let state = self.download(download)?;
+        Ok(state.and_then(|bytes| Ledger::restore_of(&self.park.genesis, &bytes, check).ok()))
+    }
+
+    /// The books that go with it.
+    pub(crate) fn park_books(&self) -> Result<Option<ParkBooks>, Failure> {
+        let bytes = self.download(|client| if_available(client.books()))?;
+        let books = bytes.map(|bytes| ParkBooks::decode(&bytes)).transpose();
+        books.map_err(|error| {
+            Failure::new(
+                Exit::Failure,
+                tr!("cannot read the node's books: {}", error),
+                tr!("use the same version of Wattle as the node"),
+            )
+        })
+    }
+
+    fn download(
+        &self,
+        request: impl Fn(&Client) -> Result<Option<Vec<u8>>, ClientError>,
+    ) -> Result<Option<Vec<u8>>, Failure> {
+        let mut bytes = self.client().map(&request).transpose()?.flatten();
         for name in [REGISTRAR_KEY, TREASURER_KEY] {
             let path = self.park.settings.data_dir()?.join(name);
-            if state.is_none()
+            if bytes.is_none()
                 && let Ok(Some(key)) = self.park.key_unasked(&path)
             {
-                state = download(&self.park.private_client(key))?;
+                bytes = request(&self.park.private_client(key))?;
             }
         }
-        let check = SignatureCheck::AlreadyVerified;
-        Ok(state.and_then(|bytes| Ledger::restore_of(&self.park.genesis, &bytes, check).ok()))
+        Ok(bytes)
     }
 
     /// A step as it will be signed. A meter's own key signs the meter's own action.
@@ -214,6 +235,10 @@ impl Archive for NodeRecords<'_> {
     fn recalculate(&self, pricing: &mut Pricing) -> Option<Result<Ledger, Refusal>> {
         let client = self.client()?;
         self.attempt(|| replay::online(client, &self.park.genesis, pricing).map(|it| Some(Ok(it))))
+    }
+
+    fn books(&self) -> Option<ParkBooks> {
+        self.attempt(|| self.park_books())
     }
 
     fn directory(&self) -> String {
@@ -347,9 +372,12 @@ impl Records for NodeRecords<'_> {
 
         let progress = Progress::when_slow(tr!("Calculating the bills…"), 100);
         let report = |percent: u8| progress.reach(percent.into());
+        let needs_books = impact > Impact::Routine && ParkBooks::are_needed(self.registry);
+        let books = needs_books.then(|| self.books()).flatten();
         let drafting = Drafting {
+            books: books.as_ref(),
             progress: Some(&report),
-            ..Drafting::default()
+            unchanged: None,
         };
         Some(trial(
             &ledger,

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use tr::tr;
-use wattle_client::api::{RegisteredTariff, Registry};
 use wattle_defaults::province::Province;
 pub(crate) use wattle_defaults::published::calendars;
 use wattle_defaults::published::{self, PublishedTariff};
@@ -17,6 +16,7 @@ use wattle_words::shown;
 use crate::shared::files::folder;
 use crate::shared::terminal::failure::Failure;
 pub(crate) use wattle_office::province::recognize;
+pub(crate) use wattle_reports::bands::current;
 
 /// The value of `--province` that selects the State Council's calendar.
 const NATIONAL: &str = "national";
@@ -86,24 +86,6 @@ pub(crate) fn monthly_charges(table: &PublishedTariff) -> Option<String> {
     let charges: Vec<String> = charges.into_iter().flatten().collect();
     let charges = charges.join(&tr!(" or "));
     (!charges.is_empty()).then(|| tr!("the utility also bills {charges} per month", charges))
-}
-
-/// The tariffs that apply at `now` or are scheduled for later.
-pub(crate) fn current(
-    tariffs: &[RegisteredTariff],
-    now: DeliveryInterval,
-) -> impl Iterator<Item = &RegisteredTariff> {
-    tariffs.iter().filter(move |row| {
-        let mut versions = tariffs.iter().filter(|other| other.id == row.id);
-        !versions.any(|other| row.from < other.from && other.from <= now)
-    })
-}
-
-/// The provincial calendar that the park's published tariffs need, if they all need the same one.
-pub(crate) fn province(registry: &Registry, now: DeliveryInterval) -> Option<&'static str> {
-    let mut tables = current(&registry.tariffs, now).filter_map(recognize);
-    let first = tables.next()?.holidays;
-    first.filter(|_| tables.all(|table| table.holidays == first))
 }
 
 /// The built-in calendars that a tariff needs from `from` on, and that the park has not signed.

@@ -16,6 +16,13 @@ pub(crate) fn ask_yes_no(settings: &Settings, question: &str) -> Option<bool> {
     Some(matches!(&*answer, "y" | "Y" | "yes" | "是"))
 }
 
+/// The same for a step that should be taken, so that Enter agrees.
+pub(crate) fn ask_to_proceed(settings: &Settings, question: &str) -> Option<bool> {
+    until_valid(settings, &format!("{question} [Y/n]"), |answer| {
+        Ok(matches!(answer, "" | "y" | "Y" | "yes" | "是"))
+    })
+}
+
 /// The line that the user types, if there is a terminal.
 pub(crate) fn answer(settings: &Settings, question: &str) -> Option<String> {
     if !is_possible(settings) {

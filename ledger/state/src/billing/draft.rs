@@ -1,7 +1,7 @@
 //! Drafts: final settlement applied to a copy of the state.
 
 use super::setup::direction;
-use super::{keys, narrow, wide};
+use super::{LATEST, keys, narrow, wide};
 use crate::journal::AccountId;
 use crate::ledger::Ledger;
 use crate::runs::FinalRun;
@@ -19,7 +19,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price, WattHours};
 
 /// The projected close of the unclosed months, on current inputs.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Draft {
     /// The park time of the inputs.
     pub time: Timestamp,
@@ -72,6 +72,8 @@ pub struct Gap {
     pub last: DeliveryInterval,
     /// The estimated energy.
     pub energy: WattHours,
+    /// The part of it that does not lie between registers at most an hour apart.
+    pub guessed: WattHours,
 }
 
 /// A copy of a ledger on which to try corrections.
@@ -169,6 +171,11 @@ impl State {
     /// Drafts all unclosed months. This costs as much as their final settlement.
     pub fn into_draft(self) -> Draft {
         self.into_draft_reporting(&mut |_| {})
+    }
+
+    /// Like `into_draft`, but only up to and including a month.
+    pub fn into_draft_through(mut self, month: LocalMonth) -> Draft {
+        self.draft_through(month, FinalRun::of_draft(false), &mut |_, _| {})
     }
 
     /// Like `into_draft`, but passes the percentage that is done to `report` after each interval.
@@ -347,31 +354,48 @@ impl State {
         let mut gaps: Vec<Gap> = Vec::new();
         for (id, row) in self.registry.meters().iter() {
             let payers = self.payer_history(row, range);
+            // The next register, and whether it follows the one before within an hour.
+            let mut span = None;
             for ((meter, at), &(energy, is_actual)) in self.billing.finals.range(keys(*id, range)) {
-                let Some(point) = payers.at(at).occupant else {
+                let Some(point) = payers.at(at).occupant.filter(|_| !is_actual) else {
                     continue;
                 };
-                if is_actual {
-                    continue;
-                }
-                match gaps
-                    .last_mut()
-                    .filter(|gap| (gap.meter, gap.point, gap.last.next()) == (meter, point, at))
-                {
-                    Some(gap) => {
-                        (gap.last, gap.energy) = (at, narrow(wide(gap.energy) + wide(energy)))
-                    }
-                    None => gaps.push(Gap {
+                span.take_if(|(end, _)| *end < at);
+                let (_, is_timed) = *span.get_or_insert_with(|| self.register_span(meter, at));
+
+                let continues =
+                    |gap: &Gap| (gap.meter, gap.point, gap.last.next()) == (meter, point, at);
+                if !gaps.last().is_some_and(continues) {
+                    gaps.push(Gap {
                         meter,
                         point,
                         first: at,
                         last: at,
-                        energy,
-                    }),
+                        energy: WattHours::ZERO,
+                        guessed: WattHours::ZERO,
+                    });
+                }
+                let gap = gaps.last_mut().expect("a gap is open");
+                (gap.last, gap.energy) = (at, narrow(wide(gap.energy) + wide(energy)));
+                if !is_timed {
+                    gap.guessed = narrow(wide(gap.guessed) + wide(energy));
                 }
             }
         }
         gaps
+    }
+
+    /// The first register from an interval on, and whether the one before is at most an hour older.
+    fn register_span(&self, meter: MeterId, at: DeliveryInterval) -> (DeliveryInterval, bool) {
+        let end = self
+            .readings
+            .since(meter, at)
+            .next()
+            .map_or(LATEST, |it| it.0);
+        let start = self.readings.earlier(meter, at).next();
+        let is_short =
+            start.is_some_and(|(start, _)| end <= start.plus(DeliveryInterval::PER_HOUR));
+        (end, is_short)
     }
 }
 

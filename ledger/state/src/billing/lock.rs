@@ -8,7 +8,8 @@ use crate::runs::FinalSettlementProgress;
 use crate::{Facts, State};
 use bincode::{Decode, Encode};
 use wattle_formats::derived::BillingFact;
-use wattle_formats::limits::{APPROVAL_MS, LOCK_MS, PAUSE_MS_MAX};
+use wattle_formats::edition::LONG_WAIT;
+use wattle_formats::limits::{APPROVAL_MS, APPROVAL_WAIT_MS, LOCK_MS, PAUSE_MS_MAX};
 use wattle_formats::registration::{Meter, MeterId};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth, Timestamp};
@@ -129,15 +130,6 @@ impl Billing {
         }
     }
 
-    /// The running time left to approve a month whose initial settlement is complete.
-    fn time_left(&self, month: LocalMonth) -> Option<u64> {
-        Some(
-            self.deadlines
-                .get(&month)?
-                .saturating_sub(self.progress.get(&())?.running_ms),
-        )
-    }
-
     pub(super) fn unlock(&mut self) {
         self.lock.remove(&());
         clear(&mut self.closings);
@@ -155,18 +147,52 @@ impl State {
             .map(|_| self.month_of(self.billing.open()))
     }
 
+    /// The running time for which an ended month waits for its approval.
+    fn approval_wait(&self) -> u64 {
+        if self.registry.members().edition() >= LONG_WAIT {
+            APPROVAL_WAIT_MS
+        } else {
+            APPROVAL_MS
+        }
+    }
+
+    /// The running time left to approve a month whose initial settlement is complete. Edition 11
+    /// also extends the deadlines that were stored before it.
+    fn time_left(&self, month: LocalMonth) -> Option<u64> {
+        let stored = self.billing.deadlines.get(&month)?;
+        let deadline = stored.saturating_add(self.approval_wait() - APPROVAL_MS);
+        Some(deadline.saturating_sub(self.billing.progress.get(&())?.running_ms))
+    }
+
+    /// The month that could be approved, if it ended 28 days ago or earlier.
+    pub fn overdue_approval(&self) -> Option<LocalMonth> {
+        let month = self.oldest_open_month()?;
+        let offset = self.registry.utc_offset_minutes();
+        let end = self.billing.open().last_of_month(offset).end();
+        let is_approvable = matches!(
+            self.month_status(month)?,
+            MonthStatus::Open {
+                can_approve: true,
+                ..
+            }
+        );
+        (is_approvable && self.clock().time >= end.plus_millis(APPROVAL_MS)).then_some(month)
+    }
+
     /// A month's status, or `None` if it precedes the billing rules.
     pub fn month_status(&self, month: LocalMonth) -> Option<MonthStatus> {
         let oldest = self.oldest_open_month()?;
         if month < oldest {
             return (month >= self.month_of(self.billing.from()?)).then_some(MonthStatus::Closed);
         }
-        let locks_in_ms = self.billing.time_left(month);
+        let locks_in_ms = self.time_left(month);
         Some(match self.billing.lock.get(&()) {
             Some(lock) if month == oldest => MonthStatus::Locked {
                 is_approved: lock.is_approved,
                 closes_at: lock.closes_at,
-                can_withdraw: locks_in_ms != Some(0) && self.withdrawal_time(lock) < lock.closes_at,
+                can_withdraw: lock.is_approved
+                    && locks_in_ms != Some(0)
+                    && self.withdrawal_time(lock) < lock.closes_at,
             },
             _ => MonthStatus::Open {
                 can_approve: month == oldest
@@ -206,7 +232,7 @@ impl State {
             Some(MonthStatus::Locked { closes_at, .. }) => closes_at,
             Some(MonthStatus::Open { locks_in_ms, .. }) => now
                 .max(end)
-                .plus_millis(locks_in_ms.unwrap_or(APPROVAL_MS))
+                .plus_millis(locks_in_ms.unwrap_or(self.approval_wait()))
                 .plus_millis(LOCK_MS),
             Some(MonthStatus::Closed) | None => end,
         }
@@ -215,7 +241,7 @@ impl State {
     /// When the next step of final settlement is due, if that is known yet.
     pub(crate) fn next_final_at(&self, progress: &FinalSettlementProgress) -> Option<Timestamp> {
         if self.rules_at(progress.next).is_billing() {
-            let is_overdue = || self.billing.time_left(self.month_of(progress.next)) == Some(0);
+            let is_overdue = || self.time_left(self.month_of(progress.next)) == Some(0);
             let closes_at = self.billing.lock.get(&()).map(|lock| lock.closes_at);
             return closes_at.or_else(|| is_overdue().then(|| self.clock().time));
         }

@@ -3,6 +3,7 @@
 use crate::billing::MonthStatus;
 use crate::{State, ensure};
 use wattle_formats::browser::{Authority, BrowserKey, BrowserLimits, days_after, is_unowned_key};
+use wattle_formats::edition::LONG_WAIT;
 use wattle_formats::event::{Action, OrderChange, OrderItem};
 use wattle_formats::limits::{
     BROWSER_NOTICE_DAYS_MAX, BROWSER_REGISTRATIONS_MAX, BROWSER_TARIFF_DAYS_MAX,
@@ -41,12 +42,14 @@ impl State {
         let revokes_itself =
             matches!(action, Action::RevokeDelegate { key } if *key == browser.key);
         let note_limits = self.note_limits(browser);
+        let edition = self.registry.members().edition();
         let covers = |grant: &&Authority| {
             let is_extended = note_limits.is_some() && self.knows_note_limits(grant);
             let mut permissions = grant.terms.limits.permissions.iter();
             revokes_itself
                 || permissions.any(|permission| {
                     permission.covers(action)
+                        || edition >= LONG_WAIT && permission.covers_from_edition_11(action)
                         || is_extended && permission.covers_with_note_limit(action)
                 })
         };

@@ -3,7 +3,7 @@
 
 use crate::reason::{Reason, reason};
 use wattle_formats::browser::{BrowserGrant, BrowserTerms, Permission};
-use wattle_formats::edition::NOTE_LIMITS;
+use wattle_formats::edition::{LONG_WAIT, NOTE_LIMITS};
 use wattle_formats::event::{Action, EventBody};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::record::Record;
@@ -123,6 +123,9 @@ impl Browsers {
                 let has = |permission| own.terms.limits.permissions.contains(&permission);
                 ([Record::OVERRIDES, Record::ANSWER].contains(&record.kind)
                     && has(Permission::Approval))
+                    || (record.kind == Record::GUESSED_HOURS
+                        && has(Permission::Approval)
+                        && self.edition >= LONG_WAIT)
                     || (record.kind == Record::BAND_NAMES && has(Permission::Tariffs))
                     || ([Record::REQUEST, Record::DECISION].contains(&record.kind)
                         && (has(Permission::Tenancies) || has(Permission::Approval)))

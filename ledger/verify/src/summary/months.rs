@@ -20,7 +20,7 @@ impl Summary {
     }
 
     /// Reconciles the closed months of the period that were read from their start, in this
-    /// verification or in those that it resumes.
+    /// verification or in those that it resumes, and then the drafts of its overdue months.
     pub fn reconcile(&self, table_month: TableMonth<'_>) -> Vec<Reconciliation> {
         let mut months = self.months.reconcile(table_month, self.month);
         // The cut of a park's first month starts at the genesis, so only its end shows what it is.
@@ -41,6 +41,11 @@ impl Summary {
                 .iter_mut()
                 .for_each(|verdict| verdict.add_obstacle(OverchargeObstacle::Cut));
         }
+
+        // A cut ends with its own month, whatever the state of the next ones.
+        let overdue = self.months.reconcile_overdue(&self.overdue, table_month);
+        let is_wanted = |month| !self.is_cut && self.month.is_none_or(|only| only == month);
+        months.extend(overdue.into_iter().filter(|it| is_wanted(it.month)));
         months
     }
 

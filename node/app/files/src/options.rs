@@ -124,6 +124,8 @@ pub struct ReadOptions {
     pub(crate) header: Option<u64>,
     /// Numbered periods per day.
     pub(crate) periods: Option<i64>,
+    /// Whether a sheet of February 28 was read on day 28, or for day 1.
+    pub(crate) reading_day: Option<u8>,
     /// Dates of a sheet's current and previous readings, as local minutes since 1970.
     pub(crate) date: Option<i64>,
     pub(crate) since: Option<i64>,
@@ -346,7 +348,7 @@ pub const WORDS: &str = "start, end, energy, remaining, register, Wh, kWh, MWh, 
     multiplier=RATIO, ignore-ratio, ignore-bands, building=NAME, \
     signed, signed-export, nights=zero, gaps=interpolate, cached-formulas, column:NAME=ROLE, \
     only:NAME=VALUE, skip=METER, header=LINE, periods=COUNT, date=DATE, since=DATE, zone=NAME, \
-    encoding=NAME or sheet=NAME";
+    reading-day=1, reading-day=28, encoding=NAME or sheet=NAME";
 
 impl ReadOptions {
     /// Applies one option, such as `end` or `zone=Europe/Vienna`. It overrides an earlier value of
@@ -412,6 +414,9 @@ impl ReadOptions {
                     self.periods = value.parse().ok()
                 }
                 "date" => self.date = Some(stamp::local_minute(value, None).ok_or_else(unknown)?),
+                "reading-day" if ["1", "28"].contains(&value) => {
+                    self.reading_day = value.parse().ok()
+                }
                 "since" => self.since = Some(stamp::local_minute(value, None).ok_or_else(unknown)?),
                 _ => return Err(unknown()),
             }

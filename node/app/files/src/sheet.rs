@@ -51,6 +51,9 @@ pub struct BillingSheet {
     /// That month from 1 to 12, also if the title has no year.
     #[serde(default)]
     pub month_of_year: Option<u8>,
+    /// The park's reading day, if an option states it.
+    #[serde(default)]
+    pub reading_day: Option<u8>,
     /// The file's format and sheets.
     pub how: Vec<String>,
     /// The line of each row of totals, and its total amount in millionths of a yuan.
@@ -256,6 +259,7 @@ pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<BillingSheet, FileErr
             header_line: header.line(&cells.rows),
             first_lines: header::first_lines(&cells.rows),
             how,
+            reading_day: options.reading_day,
             ..BillingSheet::default()
         };
         let (date, titled) = dates::stated(&cells.rows, &header, options);

@@ -24,7 +24,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 
 use crate::plan::{Doubt, Refusal};
 use crate::{Fields, Park, Records};
-pub use amounts::{SheetAmounts, add_pending_share};
+pub use amounts::SheetAmounts;
 use answers::Answers;
 pub(crate) use answers::is_lasting_answer;
 use payers::PayerQuestion;
@@ -199,7 +199,38 @@ impl<'a> Conversion<'a> {
     /// The columns and the payers that are unclear, with the options that state them.
     pub fn missing_facts(&self) -> Vec<Doubt> {
         let rows = self.rows.iter().filter_map(payers::missing_payer);
-        checks::unclear_columns(self.sheet).chain(rows).collect()
+        let columns = checks::unclear_columns(self.sheet);
+        columns
+            .chain(rows)
+            .chain(self.missing_reading_day())
+            .collect()
+    }
+
+    /// The answers to the question which day a first sheet of February 28 means, if it is one.
+    pub fn reading_days(&self) -> Vec<RowChoice> {
+        let choice = |day| {
+            let option = format!("reading-day={day}");
+            Some(RowChoice {
+                label: crate::upload::options::label(&option)?,
+                option,
+                is_chosen: self.sheet.reading_day == Some(day),
+            })
+        };
+        let asked = [1, 28].into_iter().filter(|_| self.period.is_ambiguous);
+        asked.filter_map(choice).collect()
+    }
+
+    /// That question, unless it is answered.
+    pub fn missing_reading_day(&self) -> Option<Doubt> {
+        (self.period.is_ambiguous && self.sheet.reading_day.is_none()).then(|| {
+            let text = tr!(
+                "February 28 is also the month's end. State when the meters are read: with {0} for \
+                 the end of each month, or with {1} for each 28th",
+                "--as reading-day=1",
+                "--as reading-day=28"
+            );
+            Doubt::missing(crate::plan::DoubtCode::ReadingDay, text)
+        })
     }
 
     /// The prices of the rows that have one for each band, as the option `--price` takes them.

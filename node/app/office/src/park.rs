@@ -36,6 +36,15 @@ pub struct Park<'a> {
 }
 
 impl<'a> Park<'a> {
+    /// A ledger's park at its own time.
+    pub fn of(ledger: &'a wattle_state::ledger::Ledger, registry: &'a Registry) -> Park<'a> {
+        Park {
+            genesis: ledger.genesis(),
+            registry,
+            now: DeliveryInterval::containing(ledger.state().clock().time),
+        }
+    }
+
     /// Minutes ahead of UTC.
     pub fn offset(self) -> i16 {
         self.genesis.body().utc_offset_minutes

@@ -226,6 +226,10 @@ pub enum DoubtCode {
     RowPayer,
     /// A guess leaves a billing sheet's column of numbers unbilled.
     ColumnRole,
+    /// A first billing sheet of February 28 does not show on which day the park reads.
+    ReadingDay,
+    /// A hand-read sub-meter was not read when its parent changed hands.
+    HandoverUnread,
     /// An order or a contract would trade while nobody has stated the retail prices.
     UnstatedPrices,
     /// The energy in a utility bill's bands does not fit their hours.

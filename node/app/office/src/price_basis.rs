@@ -36,10 +36,13 @@ pub fn of_tariff(
     let since = LocalMonth::of(version.from, offset);
     let awaits_bill = id == TARIFF && registry.awaits_utility_prices(month);
 
-    let mut bills = registry.utility_lines().iter();
-    let is_from_bill = id == TARIFF
-        && bills
-            .any(|lines| lines.month == since && lines.surcharge.is_some() && lines.has_prices());
+    // A bill that repeats the prices in force adds no version, but states them all the same.
+    let mut bills = registry.utility_lines().iter().filter(|_| id == TARIFF);
+    let bill = bills.rfind(|lines| {
+        (since..=month).contains(&lines.month) && lines.surcharge.is_some() && lines.has_prices()
+    });
+    let is_from_bill = bill.is_some();
+    let since = bill.map_or(since, |lines| lines.month);
     let built_in = of_built_in(version, month, registry).filter(|_| !is_from_bill);
 
     match built_in {
@@ -90,6 +93,15 @@ pub fn of_bills(tenant: Option<ParticipantId>, month: LocalMonth, park: Park<'_>
         }
     };
     tariffs.into_iter().map(basis).max().unwrap_or_default()
+}
+
+/// Whether nobody has stated the prices of some month that a participant may not be billed for yet.
+pub fn is_unstated(tenant: ParticipantId, park: Park<'_>) -> bool {
+    let now = LocalMonth::of(park.now, park.offset());
+    let billing = park.registry.billing.as_ref();
+    let overdue = billing.and_then(|rules| rules.overdue_approval);
+    let first = overdue.map_or(now.0.saturating_sub(1), |month| month.0);
+    (first..=now.0).any(|month| of_bills(Some(tenant), LocalMonth(month), park).is_unstated())
 }
 
 /// The tariffs that one participant or all tenants pay in a period, each with the first interval in

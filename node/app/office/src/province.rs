@@ -21,6 +21,13 @@ pub fn recognize(row: &RegisteredTariff) -> Option<&'static PublishedTariff> {
     }
 }
 
+/// The province whose holidays the park's published tariffs follow, if they all follow the same.
+pub fn of_holidays(registry: &Registry, now: DeliveryInterval) -> Option<&'static str> {
+    let mut tables = bands::current(&registry.tariffs, now).filter_map(recognize);
+    let first = tables.next()?.holidays;
+    first.filter(|_| tables.all(|table| table.holidays == first))
+}
+
 /// Says so if the park's tariff has the hours of another province than its emission factor. A
 /// province without built-in hours can share them with any but the one that new parks start with.
 pub(crate) fn foreign_hours(

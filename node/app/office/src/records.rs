@@ -3,19 +3,23 @@
 mod bill_check;
 mod changes;
 mod notices;
+mod proposal;
 mod registers;
 mod registry;
+mod rehearsed;
 mod status;
 mod trial;
 
 pub use bill_check::reconcile_drafts;
 pub use changes::{ChangeInputs, ChangeLog, WEIGHTED_MONTHS};
 pub use notices::Notices;
+pub use proposal::{Drafter, Proposal, ProposedMonths};
 pub use registers::registers_of;
 pub use registry::{capacity, point_of, registry_of};
+pub use rehearsed::{ParkBooks, Rehearsed};
+pub(crate) use rehearsed::{books_of, registry_after};
 pub use status::status_of;
 pub use trial::{Drafting, trial};
-pub(crate) use trial::{books_of, registry_after};
 
 use std::sync::Mutex;
 
@@ -191,6 +195,8 @@ impl Records for LedgerRecords<'_> {
     fn trial(&self, steps: &[(Role, &Action)], impact: Impact) -> Option<Trial> {
         let archive = self.log.archive.filter(|_| !self.log.omits_effect);
         let impact = archive.map_or(Impact::Routine, |_| impact);
+        let needs_books = impact > Impact::Routine && ParkBooks::are_needed(self.park.registry);
+        let books = archive.filter(|_| needs_books).and_then(Archive::books);
         let _turn = (impact > Impact::Routine).then(|| CALCULATION_LOCK.lock());
         Some(trial(
             self.ledger,
@@ -198,7 +204,10 @@ impl Records for LedgerRecords<'_> {
             self.ledger.state().clock().time,
             steps,
             impact,
-            self.log.drafting,
+            Drafting {
+                books: books.as_ref(),
+                ..self.log.drafting
+            },
         ))
     }
 

@@ -14,6 +14,7 @@ mod statement;
 mod tenancy;
 pub(crate) mod trading;
 
+pub(crate) use confirmation::check_facts;
 pub use confirmation::{Confirmed, unconfirmed};
 pub use effect::{BillChange, Effect, Impact, ResultChange, Trial};
 pub(crate) use statement::office;

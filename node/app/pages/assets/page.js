@@ -363,7 +363,7 @@ async function signForm(form, source = form, proceed = leave) {
     const rejected = items.find((item) => !isAccepted(item));
     if (!rejected) {
       // The draft's page offers the same if this fails.
-      if (then.startsWith("/office/draft")) await updateDraft(then).catch(() => {});
+      if (then.includes("reviewed=")) await withdrawIfChanged(then).catch(() => {});
       return void proceed(form, then);
     }
     const name = names.split("\n")[done];
@@ -378,17 +378,13 @@ async function signForm(form, source = form, proceed = leave) {
 }
 
 /**
- * Signs what follows from a month's inputs, such as its shared energy, before its draft is shown.
+ * Withdraws an approval if readings that arrived during the review have changed the bills.
  * @param {string} address
  */
-async function updateDraft(address) {
-  // Shared energy is measured only once everything else is signed.
-  for (let round = 0; round < 2; round += 1) {
-    const page = new DOMParser().parseFromString(await (await fetch(address)).text(), "text/html");
-    const actions = page.querySelector("[data-derived] [data-sign]")?.getAttribute("data-sign");
-    if (!actions) return;
-    await submitActions(await browserKey(), actions.split(" "), () => {});
-  }
+async function withdrawIfChanged(address) {
+  const page = new DOMParser().parseFromString(await (await fetch(address)).text(), "text/html");
+  const action = page.querySelector("[data-withdrawal] [data-sign]")?.getAttribute("data-sign");
+  if (action) await submitActions(await browserKey(), [action], () => {});
 }
 
 // --- Forms --------------------------------------------------------------------------------------

@@ -45,6 +45,9 @@ pub struct AccountSummary {
     is_seller: bool,
     #[serde(skip)]
     is_landlord: bool,
+    /// Whether the unbilled charges are at prices that nobody has stated.
+    #[serde(skip)]
+    pub has_unstated_prices: bool,
     /// What the ledger accepts as collateral, which ignores the draft.
     #[serde(skip)]
     posted_available: i128,
@@ -84,6 +87,7 @@ impl AccountSummary {
             available: (balance + credit_limit - collateral - unposted_credit).max(0),
             unposted_credit,
             is_landlord: customer.is_landlord,
+            has_unstated_prices: false,
             posted_available: fen(posted.available.0.into()),
         }
     }
@@ -154,7 +158,7 @@ impl AccountSummary {
                 tr!("{} is overdue", shown::money(self.overdue)),
                 tr!("Payment was due on {}. Please pay now.", due),
             ),
-            _ if self.shortfall() > self.amount_due => (
+            _ if self.shortfall() > self.amount_due && !self.has_unstated_prices => (
                 true,
                 tr!(
                     "Your account is {} in arrears",

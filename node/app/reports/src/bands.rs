@@ -8,6 +8,7 @@ use wattle_client::api::{RegisteredTariff, Registry};
 use wattle_formats::metering::{BandWindow, FLAT_BAND};
 use wattle_formats::record::BandNames;
 use wattle_market::calendar::DayKind;
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::interval::LocalMonth;
 use wattle_market::tariff::{Band, BandRange};
 use wattle_market::units::Price;
@@ -212,6 +213,22 @@ pub fn windows(tariff: &RegisteredTariff) -> Option<Vec<BandWindow>> {
         stored: None,
     }
     .windows()
+}
+
+/// The tariffs that apply at `now` or are scheduled for later.
+pub fn current(
+    tariffs: &[RegisteredTariff],
+    now: DeliveryInterval,
+) -> impl Iterator<Item = &RegisteredTariff> {
+    tariffs.iter().filter(move |row| {
+        let mut versions = tariffs.iter().filter(|other| other.id == row.id);
+        !versions.any(|other| row.from < other.from && other.from <= now)
+    })
+}
+
+/// Whether a month's prices depend on the holiday calendar.
+pub fn has_holiday_prices(tariff: &RegisteredTariff, month: LocalMonth) -> bool {
+    day(tariff, month, DayKind::Holiday) != day(tariff, month, DayKind::Workday)
 }
 
 /// The 96 prices of one kind of day in a month.

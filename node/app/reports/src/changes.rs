@@ -10,7 +10,7 @@ use wattle_formats::derived::Backdated;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::metering::{BillingRead, MeterValues};
-use wattle_formats::record::{Contact, LeaseReason};
+use wattle_formats::record::{Contact, GuessedEnergy, LeaseReason};
 use wattle_formats::registration::{MeterId, ParticipantId, Point, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_words::language::{Language, within};
@@ -43,6 +43,8 @@ pub struct ChangeDetails {
     contacts: BTreeMap<(ParticipantId, u64), Contact>,
     /// The time-of-use readings that the office entered, by meter, interval and entry.
     reads: BTreeMap<(MeterId, DeliveryInterval, u64), BillingRead>,
+    /// The energy with guessed hours that approvals recorded, by participant, month and entry.
+    guessed: BTreeMap<(ParticipantId, LocalMonth, u64), Vec<GuessedEnergy>>,
 }
 
 /// Whether a change sets a tariff's prices.
@@ -51,8 +53,8 @@ pub fn is_tariff(change: &Backdated) -> bool {
 }
 
 impl ChangeDetails {
-    /// Reads an entry of the log. Only accepted backdated tariffs, lease reasons, contact details
-    /// and time-of-use readings matter.
+    /// Reads an entry of the log. Only accepted backdated tariffs, lease reasons, contact details,
+    /// guessed hours and time-of-use readings matter.
     pub fn read(&mut self, index: u64, entry: &Entry) {
         if let Entry::Event { signed, outcome } = entry
             && outcome[..] == [0]
@@ -69,6 +71,9 @@ impl ChangeDetails {
                     .extend(record.lease_reason().map(|it| (index, it)));
                 self.contacts
                     .extend(record.contact().map(|(id, it)| ((id, index), it)));
+                let guessed = record.guessed_hours();
+                self.guessed
+                    .extend(guessed.map(|(id, month, it)| ((id, month, index), it)));
             }
             (
                 _,
@@ -94,10 +99,13 @@ impl ChangeDetails {
             .extend(banded.map(|it| ((meter, it.interval, index), *it)));
     }
 
-    /// Adds the registers at which a meter was replaced, as they were when each bill was issued.
-    pub fn add_replaced_bands(&self, invoices: &mut [Invoice]) {
+    /// Adds the guessed hours, and the registers at which a meter was replaced, as they were when
+    /// each bill was issued.
+    pub fn complete(&self, invoices: &mut [Invoice]) {
         for details in invoices.iter_mut().filter_map(|it| it.billing.as_mut()) {
-            let leaf = details.leaf;
+            let (id, month, leaf) = (details.bill.participant, details.bill.month, details.leaf);
+            let mut recorded = self.guessed.range((id, month, 0)..=(id, month, leaf));
+            details.guessed = recorded.next_back().map_or(Vec::new(), |it| it.1.clone());
             details.add_replaced_bands(|meter, at| {
                 let mut versions = self.reads.range((meter, at, 0)..=(meter, at, leaf));
                 versions.next_back().map(|it| *it.1)

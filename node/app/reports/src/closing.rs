@@ -5,8 +5,6 @@ use crate::checks::participant::ParticipantLabel;
 use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{Draft, DraftBill, Extent, Flag, Position, Registry};
-use wattle_formats::books::narrow;
-use wattle_formats::record::SharedEnergy;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Money;
@@ -32,9 +30,6 @@ pub struct Closing<'a> {
     refundable: Money,
     /// Unconfirmed deposits, which are not refundable.
     withheld: Money,
-    /// The provisional share of the common areas and losses, which the position includes and the
-    /// draft bills do not.
-    shared_energy: Money,
     log: Extent,
     #[serde(skip)]
     offset: i16,
@@ -66,7 +61,6 @@ impl<'a> Closing<'a> {
             position,
             refundable: position.refundable(),
             withheld: Money::ZERO,
-            shared_energy: Money::ZERO,
             log: draft.log,
             offset,
         })
@@ -81,32 +75,6 @@ impl<'a> Closing<'a> {
             refundable: self.position.with_balance(confirmed).refundable(),
             ..self
         }
-    }
-
-    /// Adds the shares that await their month's approval to the draft `bills`, oldest first, and to
-    /// the position. A month has the `measured` rate if that is its own, and otherwise the latest.
-    #[must_use]
-    pub fn sharing(
-        mut self,
-        bills: &mut [Bill],
-        measured: Option<SharedEnergy>,
-        registry: &Registry,
-    ) -> Self {
-        let known = registry.shared_energy().iter().chain(&measured);
-        let mut added = 0;
-        for bill in bills {
-            bill.add_earlier_shares(added);
-            let earlier = known.clone().filter(|it| it.month <= bill.month());
-            if let Some(shared) = earlier.max_by_key(|it| it.month) {
-                added += bill.add_share(shared, registry);
-            }
-        }
-
-        self.shared_energy = Money(narrow(added));
-        self.position.unbilled.0 += self.shared_energy.0;
-        self.position = self.position.with_balance(self.position.balance);
-        let withheld = self.withheld;
-        self.withholding(withheld)
     }
 
     /// Lays out the draft bills, followed by the refund.

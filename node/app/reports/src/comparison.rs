@@ -237,23 +237,6 @@ impl Comparison {
         self.judge();
     }
 
-    /// Adds shared energy that a tenant's draft does not have yet, in nano-yuan.
-    pub fn add_shared_energy(&mut self, participant: ParticipantId, amount: i128) {
-        let has_amounts = self.has_amounts();
-        let mut all = self.tenants.iter_mut();
-        if let Some(tenant) = all.find(|it| it.participant == Some(participant)) {
-            let (amount, shared) = (Some(amount), Some(amount));
-            tenant.draft.add_row(ComparedFigures {
-                amount,
-                shared,
-                ..ComparedFigures::default()
-            });
-            tenant.difference =
-                tenant.draft.amount.unwrap_or(0) - tenant.spreadsheet.amount.unwrap_or(0);
-            tenant.judge(has_amounts);
-        }
-    }
-
     /// Adds a sum of the spreadsheet that does not add up.
     pub fn add_failure(&mut self, text: String) {
         self.failures.push(text);

@@ -6,24 +6,24 @@ mod document;
 mod explain;
 mod footprint;
 mod formulas;
+mod guessed_hours;
 mod items;
 mod legacy;
 mod measure;
 mod meters;
 mod note_share;
 mod previous;
-mod provisional_share;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
 use serde::Serialize;
 use tr::tr;
 use wattle_client::api::TradingEffects;
 use wattle_client::api::{
-    Day, Draft, DraftBill, Extent, Invoice, PointCharge, Registry, SettledLine,
+    Day, Draft, DraftBill, DraftShare, Extent, Invoice, PointCharge, Registry, SettledLine,
 };
 use wattle_formats::bill::{LineKind, Section};
 use wattle_formats::billing::Party;
@@ -48,11 +48,13 @@ use crate::estimates::Estimates;
 use crate::footprint::Footprint;
 use crate::payment::Date;
 use crate::price_basis::PriceBasis;
+use crate::receivables;
 use crate::sheet::{Cell, Sheet};
 use crate::trading::{MonthTerms, Purchases};
 pub(crate) use document::charges;
 pub use document::{bundle, note_document};
 pub use explain::{Basis, Breakdown, Line};
+pub(crate) use guessed_hours::{has_long_estimates, is_negligible};
 pub use items::Item;
 pub(crate) use items::{band, vat};
 pub use meters::ratio;
@@ -79,8 +81,6 @@ pub struct Bill {
     /// Whether it is a draft whose amounts no longer depend on anything to come.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     is_notice: bool,
-    #[serde(skip)]
-    provisional_share: Option<provisional_share::ProvisionalShare>,
     date: Date,
     period: (DeliveryInterval, DeliveryInterval),
     utc_offset_minutes: i16,
@@ -163,6 +163,9 @@ pub struct Provisional {
     pub last: DeliveryInterval,
     /// The total of the drafts for earlier open months.
     pub earlier: i128,
+    /// The shared energy that it includes.
+    #[serde(skip)]
+    pub share: Option<DraftShare>,
 }
 
 /// The account from the previous bill to this one. Positive amounts are owed by the customer.
@@ -178,6 +181,9 @@ pub struct AmountDue {
     pub amount_due: i128,
     /// The last day to pay this bill. A draft has none, unless it is a payment notice.
     pub due_date: Option<Date>,
+    /// The parts of the amount due that earlier documents left unpaid, the oldest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub earlier_debts: Vec<EarlierDebt>,
     /// What is owed now, including all later bills, notes and payments.
     pub outstanding: i128,
     /// What is still unpaid of this bill and of earlier documents.
@@ -188,6 +194,15 @@ pub struct AmountDue {
     /// Documents that were recorded after this bill and are on no later one, or that correct it.
     #[serde(skip)]
     after: Vec<Entry>,
+}
+
+/// An unpaid amount that keeps the due date of an earlier document.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+pub struct EarlierDebt {
+    /// Its last day for payment.
+    pub due_date: Date,
+    /// What was unpaid when this bill was issued.
+    pub amount: i128,
 }
 
 /// What the month's settled intervals show.
@@ -324,7 +339,6 @@ impl Bill {
             draft,
             view: View::AsBilled,
             is_notice: false,
-            provisional_share: None,
             date: draft.map_or(issue_date(&invoice, offset), |it| {
                 Date::of(it.calculated_ms, offset)
             }),
@@ -364,6 +378,7 @@ impl Bill {
             .filter(|it| it.kind == LineKind::Losses)
         {
             item.shared_energy = share;
+            item.is_provisional = share.is_some() && bill.formulas.is_share_provisional;
         }
         bill.measure_items();
         bill.calculate_footprint();
@@ -405,6 +420,22 @@ impl Bill {
     /// How it differs from the bill of the month before.
     pub fn change(&self) -> Option<BillChange> {
         self.change
+    }
+
+    /// The warning on a bill whose month closed without an approval.
+    pub fn approval_warning(&self) -> Option<String> {
+        let details = self.invoice.billing.as_ref()?;
+        details.is_unapproved.then(|| {
+            tr!(
+                "Nobody approved this bill. The ledger issued it when the time for an approval \
+                 ran out, so ask the park office to check it."
+            )
+        })
+    }
+
+    /// Whether it is the draft with which a tenant who has left settles its account.
+    fn is_closing_statement(&self) -> bool {
+        self.draft.is_some() && self.is_closing && !self.formulas.price_basis.is_unstated()
     }
 
     /// Whether it is the landlord's bill to itself.
@@ -463,6 +494,11 @@ impl Provisional {
                 calculated_ms: draft.calculated_ms,
                 last,
                 earlier,
+                share: draft
+                    .months
+                    .iter()
+                    .find(|it| it.status.month == month)?
+                    .share,
             },
         ))
     }
@@ -494,7 +530,9 @@ impl AmountDue {
         let latest = all.iter().map(|entry| entry.date).max();
         let debts = latest
             .into_iter()
-            .flat_map(|date| crate::receivables::unpaid(customer, date).0);
+            .flat_map(|date| receivables::unpaid(all, date).0);
+        let amount_due =
+            sum(earlier) + draft.map_or(0, |it| fen(it.earlier)) + fen(invoice.total().0.into());
 
         AmountDue {
             unpaid: debts
@@ -504,15 +542,39 @@ impl AmountDue {
             brought_forward: sum(settled) + sum(&opening),
             notes: sum(&before) - payments,
             payments,
-            amount_due: sum(earlier)
-                + draft.map_or(0, |it| fen(it.earlier))
-                + fen(invoice.total().0.into()),
+            amount_due,
+            earlier_debts: earlier_debts(earlier, amount_due),
             due_date: rest.first().map(|bill| bill.due),
             outstanding: sum(all),
             before,
             after: after.cloned().collect(),
         }
     }
+
+    /// The part of the amount due that has this bill's own due date.
+    fn own_part(&self) -> i128 {
+        self.amount_due - self.earlier_debts.iter().map(|it| it.amount).sum::<i128>()
+    }
+
+    /// The earliest day by which some of the amount due must be paid.
+    fn first_due_date(&self) -> Option<Date> {
+        let earlier = self.earlier_debts.first().map(|it| it.due_date);
+        self.due_date.map(|own| earlier.unwrap_or(own).min(own))
+    }
+}
+
+/// What some documents leave unpaid, by due date. A bill that is a credit pays the oldest debts.
+fn earlier_debts(entries: &[Entry], amount_due: i128) -> Vec<EarlierDebt> {
+    let latest = entries.iter().map(|entry| entry.date).max();
+    let mut by_date = BTreeMap::<_, i128>::new();
+    for (entry, unpaid) in receivables::unpaid(entries, latest.unwrap_or_default()).0 {
+        *by_date.entry(entry.due).or_default() += unpaid;
+    }
+
+    let credit = (by_date.values().sum::<i128>() - amount_due).max(0);
+    receivables::settle(by_date.values_mut(), credit);
+    let debts = by_date.into_iter().filter(|(_, amount)| *amount > 0);
+    Vec::from_iter(debts.map(|(due_date, amount)| EarlierDebt { due_date, amount }))
 }
 
 impl SettlementSummary {
@@ -568,7 +630,7 @@ pub fn summary(bills: &[Bill]) -> Sheet {
             Cell::yuan(bill.total),
             account.map_or(Cell::text(""), |it| Cell::yuan(it.amount_due)),
             account
-                .and_then(|it| it.due_date)
+                .and_then(AmountDue::first_due_date)
                 .map_or(Cell::text(""), Cell::Date),
         ]
     };

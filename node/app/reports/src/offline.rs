@@ -169,7 +169,9 @@ impl LoggedAccounts {
                 ..
             } => self.post(id, index, fact),
             Entry::Derived {
-                fact: fact @ (Fact::Billing(BillingFact::Backdated(_)) | Fact::ResaleCapped { .. }),
+                fact:
+                    fact @ (Fact::Billing(BillingFact::Backdated(_) | BillingFact::Closed(_))
+                    | Fact::ResaleCapped { .. }),
                 ..
             } => {
                 self.park.push((index, fact));
@@ -282,7 +284,7 @@ impl LoggedAccounts {
         let mut invoices = Invoices::of(id, &documents, offset);
         self.changes
             .personalize(&mut invoices.backdated, id, &self.registry);
-        self.changes.add_replaced_bands(&mut invoices.invoices);
+        self.changes.complete(&mut invoices.invoices);
         for invoice in &mut invoices.invoices {
             invoice.closed_ms = Some(sealed(invoice.leaf));
         }

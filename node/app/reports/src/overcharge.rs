@@ -47,6 +47,9 @@ pub struct PeriodExcess {
     pub tenants: Vec<OverchargedTenant>,
     /// The months with a missing or contradicted input.
     pub doubtful_months: BTreeMap<LocalMonth, Vec<OverchargeObstacle>>,
+    /// The months that are judged from their drafts, because they have not closed in time.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub drafted_months: Vec<LocalMonth>,
     /// The number of months.
     pub months: usize,
     /// The number of inconclusive months.
@@ -95,6 +98,15 @@ impl PeriodExcess {
                 .iter()
                 .filter_map(|it| Some((it.month, it.overcharge.as_ref()?))),
         )
+    }
+
+    /// The same for a verdict, in which only an overdue month is a draft.
+    pub fn of_verdict(months: &[Reconciliation]) -> Option<PeriodExcess> {
+        let drafts = months.iter().filter(|it| it.is_draft);
+        Some(PeriodExcess {
+            drafted_months: drafts.map(|it| it.month).collect(),
+            ..PeriodExcess::of(months)?
+        })
     }
 
     /// Sums some months under one limit, oldest first. `None` without any.
@@ -154,6 +166,7 @@ impl PeriodExcess {
             utility_price: average_price(cost, energy).map(|it| Price(narrow(it))),
             tenants,
             doubtful_months: doubtful.map(|it| (it.0, it.1.obstacles.clone())).collect(),
+            drafted_months: Vec::new(),
             months: months.len(),
             cannot_tell: months
                 .iter()
@@ -204,10 +217,17 @@ impl PeriodExcess {
             Some(excess) => tr!("YES, by {0} in {1}", shown::amount(excess), period),
         };
 
-        match self.possible_excess {
-            Some(amount) => [answer, tr!("possibly {}", shown::amount(amount))].join(&tr!("; ")),
-            None => answer,
-        }
+        let possible = self.possible_excess;
+        let possible = possible.map(|amount| tr!("possibly {}", shown::amount(amount)));
+        let drafted = self.drafted_period();
+        let drafted = drafted.map(|months| tr!("judged from the draft for {}", months));
+        Vec::from_iter([answer].into_iter().chain(possible).chain(drafted)).join(&tr!("; "))
+    }
+
+    /// The months that are judged from their drafts, if any.
+    pub fn drafted_period(&self) -> Option<String> {
+        let months = &self.drafted_months;
+        Some(months_text(*months.first()?, *months.last()?))
     }
 
     /// One sentence for each missing or contradicted input, with its months, and the figures that
@@ -231,7 +251,14 @@ impl PeriodExcess {
         });
         let causes = by_text.into_iter();
         let causes = causes.map(|(text, months)| tr!("{0}: {1}", months.join(", "), text));
-        causes.chain(possible).collect()
+        let drafted = self.drafted_period().map(|months| {
+            tr!(
+                "{}: The office had issued no bills 31 days after the month's end, so the amounts \
+                 are those of the draft, and can still change.",
+                months
+            )
+        });
+        drafted.into_iter().chain(causes).chain(possible).collect()
     }
 
     /// Sentences on the limit, and on what the weighting and solar energy contribute to the answer.

@@ -38,7 +38,7 @@ impl Dues {
             prepaid,
             ..
         } = Receivable::of(customer, today);
-        let debts = unpaid(customer, today)
+        let debts = unpaid(&customer.entries, today)
             .0
             .into_iter()
             .filter(|(_, amount)| *amount > 0);
@@ -90,7 +90,7 @@ pub struct BilledMonth {
 
 /// All bills and drafts, oldest first.
 pub fn months(customer: &Customer, draft: Option<&Draft>, today: Date) -> Vec<BilledMonth> {
-    let (debts, _) = unpaid(customer, today);
+    let (debts, _) = unpaid(&customer.entries, today);
     let closed = customer.invoices.invoices.iter().map(|invoice| {
         let month = invoice.month;
         let total = fen(invoice.total().0.into());

@@ -47,7 +47,7 @@ pub struct Receivable {
 impl Receivable {
     /// Applies credit notes to their own month, and all other credits to the oldest debt.
     pub fn of(customer: &Customer, date: Date) -> Receivable {
-        let (debts, prepaid) = unpaid(customer, date);
+        let (debts, prepaid) = unpaid(&customer.entries, date);
         let mut ageing = [0; 5];
         for (debt, unpaid) in debts {
             ageing[AGES.partition_point(|days| *days < date.since(debt.due))] += unpaid;
@@ -77,13 +77,12 @@ impl Receivable {
 }
 
 /// The unpaid part of each debt on a day, and the unused credit.
-pub(crate) fn unpaid(customer: &Customer, date: Date) -> (Vec<(&Entry, i128)>, i128) {
+pub(crate) fn unpaid(entries: &[Entry], date: Date) -> (Vec<(&Entry, i128)>, i128) {
     let mut debts: Vec<(&Entry, i128)> = Vec::new();
     let mut credit: i128 = 0;
     let is_void =
         |entry: &Entry| matches!(&entry.kind, EntryKind::Payment(it) if !it.is_effective());
-    for entry in customer
-        .entries
+    for entry in entries
         .iter()
         .filter(|entry| entry.date <= date && !is_void(entry))
     {
@@ -106,13 +105,13 @@ pub(crate) fn unpaid(customer: &Customer, date: Date) -> (Vec<(&Entry, i128)>, i
 
 /// The documents that are past their due date, oldest first, with what remains to be paid.
 pub fn overdue(customer: &Customer, date: Date) -> Vec<(&Entry, i128)> {
-    let (mut debts, _) = unpaid(customer, date);
+    let (mut debts, _) = unpaid(&customer.entries, date);
     debts.retain(|(debt, unpaid)| !customer.is_landlord && debt.due < date && *unpaid > 0);
     debts
 }
 
 /// Pays debts in order, and returns the unused credit.
-fn settle<'a>(debts: impl Iterator<Item = &'a mut i128>, credit: i128) -> i128 {
+pub(crate) fn settle<'a>(debts: impl Iterator<Item = &'a mut i128>, credit: i128) -> i128 {
     debts.fold(credit, |credit, unpaid| {
         let paid = credit.min(*unpaid);
         *unpaid -= paid;

@@ -64,6 +64,16 @@ pub fn balance_sentence(balance: &LossBalance) -> Option<String> {
              next month in which all meters are read settles the difference.",
             shown::percent(i128::from(rate_bp))
         )),
+        (LossBasis::Measured, _) if balance.overhang.0 < 0 && balance.carried_forward().0 > 0 => {
+            Some(tr!(
+                "Losses shared: {0} estimated + {1} from earlier months − {2} left for later = \
+                 {3}. They are an estimate, because some meters were read before the main meter.",
+                shown::energy(balance.added),
+                shown::energy(balance.brought_forward),
+                shown::energy(balance.carried_forward()),
+                shown::energy(balance.shared)
+            ))
+        }
         (LossBasis::Measured, _) if balance.shared != balance.added => Some(tr!(
             "Losses shared: {0} measured + {1} from earlier months − {2} left for later = {3}.",
             shown::energy(balance.added),

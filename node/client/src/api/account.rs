@@ -98,6 +98,12 @@ pub struct BillDetails {
     pub occupancy: Vec<Occupancy>,
     /// Corrections of earlier estimates.
     pub true_ups: Vec<TrueUp>,
+    /// What interval meters counted in gaps of more than an hour, unless that is negligible.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub guessed: Vec<wattle_formats::record::GuessedEnergy>,
+    /// Whether the month closed without an approval.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unapproved: bool,
 }
 
 /// A point's share of a calendar month.
@@ -139,6 +145,7 @@ impl BillDetails {
         let mut occupancy = Vec::new();
         let mut true_ups = Vec::new();
         let mut billed = None;
+        let mut is_unapproved = false;
         for (leaf, fact) in facts {
             match fact {
                 &Fact::EstimateRepaid {
@@ -173,6 +180,7 @@ impl BillDetails {
                         });
                     }
                     BillingFact::Billed(bill) => billed = Some((*leaf, (**bill).clone())),
+                    BillingFact::Closed(summary) => is_unapproved = !summary.is_approved,
                     _ => {}
                 },
                 _ => {}
@@ -185,6 +193,8 @@ impl BillDetails {
             meters,
             occupancy,
             true_ups,
+            guessed: Vec::new(),
+            is_unapproved,
         };
         // What was recorded after the close must not change the bill.
         let earlier = facts.iter().filter(|(entry, _)| *entry <= leaf);

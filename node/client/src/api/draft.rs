@@ -1,7 +1,8 @@
-//! Draft bills: what the unclosed months would cost if they closed on the current data.
+//! Draft bills: what the unclosed months would cost if they were approved on the current data.
 
 use serde::{Deserialize, Serialize};
 use wattle_formats::bill::{Bill, BilledMeter};
+use wattle_formats::record::{LossBalance, SharedEnergy};
 use wattle_formats::registration::{MeterId, ParticipantId, TariffId};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::point::PointId;
@@ -50,6 +51,21 @@ pub struct DraftMonth {
     pub average_price: Option<Price>,
     /// What to check before approval.
     pub flags: Vec<Flag>,
+    /// The shared energy that the bills include, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub share: Option<DraftShare>,
+}
+
+/// The rate at which a draft shares common areas and losses.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DraftShare {
+    /// Its calculation, which is an earlier month's until this one can be measured.
+    pub shared: SharedEnergy,
+    /// The account of the losses that goes with this month's calculation.
+    pub balance: Option<LossBalance>,
+    /// Whether data that is still to come can change it.
+    pub is_provisional: bool,
 }
 
 /// A participant's draft bill.
@@ -123,6 +139,15 @@ pub enum FlagKind {
         meter: MeterId,
         /// The interval at whose start it should be read.
         due: DeliveryInterval,
+    },
+    /// A hand-read sub-meter was not read when its parent meter changed hands.
+    HandoverUnread {
+        /// The sub-meter.
+        meter: MeterId,
+        /// The interval at whose start it should be read.
+        due: DeliveryInterval,
+        /// Its register then, prorated from its nearest two readings, if it has those.
+        register: Option<WattHours>,
     },
     /// A point's maximum demand is estimated and may be too low.
     DemandEstimated {
@@ -212,6 +237,7 @@ impl Draft {
             losses: None,
             average_price: month.average_price,
             flags: month.flags.iter().filter_map(own_flag).collect(),
+            share: month.share,
         });
         Draft {
             months: months.collect(),

@@ -122,6 +122,8 @@ pub enum FaultCode {
     /// A bug has stopped a request or a background calculation within the last day. The subject is
     /// its source line. The node keeps running.
     InternalError,
+    /// A month still awaits its approval 28 days after its end. The subject is that month.
+    ApprovalOverdue,
     /// A fault that only a newer version knows.
     #[serde(other)]
     Other,

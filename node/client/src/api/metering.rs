@@ -19,6 +19,9 @@ pub struct RegisteredBilling {
     /// Loss uplift and average-price terms, by their first interval.
     #[serde(default)]
     pub terms: Vec<(DeliveryInterval, BillingTerms)>,
+    /// The month that still awaits its approval 28 days after its end, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub overdue_approval: Option<wattle_market::interval::LocalMonth>,
 }
 
 impl RegisteredBilling {

@@ -193,6 +193,12 @@ impl Client {
         let downloaded = self.download(&format!("/v1/state{query}"), &mut snapshot);
         none_if_not_found(downloaded.map(|_| snapshot))
     }
+
+    /// The encoded books of the closed months, with which a copy of the state drafts as the node.
+    pub fn books(&self) -> Result<Vec<u8>, ClientError> {
+        let mut books = Vec::new();
+        self.download("/v1/books", &mut books).map(|_| books)
+    }
 }
 
 /// Limits a request to one participant, if there is one.

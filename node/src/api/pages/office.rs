@@ -20,8 +20,8 @@ use wattle_office::Records as _;
 use wattle_office::bills::BillList;
 use wattle_office::entry::task;
 use wattle_office::first_day::FirstDay;
-use wattle_office::records::Notices;
 use wattle_pages::office::checklist::Checklist;
+use wattle_pages::office::draft::Drafted;
 use wattle_pages::office::{bills, disputes, draft, meters, payments, tenants, upload, waiting};
 
 use crate::api::access::Reader;
@@ -30,8 +30,7 @@ use crate::api::{Api, alerts, backup, changes, faults, requests};
 use context::OfficeContext;
 use wattle_formats::browser::{Authority, Permission};
 use wattle_formats::edition::EDITIONS;
-use wattle_office::plan::approval::{Review, Unsigned};
-use wattle_office::plan::gap_profile::GapProfiles;
+use wattle_office::plan::approval::{self, Review, Unsigned};
 use wattle_office::plan::{Plan, derive, note};
 
 type Page = Result<Response, Failure>;
@@ -142,33 +141,33 @@ async fn review(context: OfficeContext) -> Page {
     let requests = requests::waiting(&context.api).await?;
     context
         .page(move |context| {
-            let mut derived = derive::due(context.park(), &context.records());
-            let mut remarks = Vec::new();
-            if let Some(draft) = drafted.month(context.month().month) {
-                let profiles = GapProfiles::of(draft, context.park(), &context.records());
-                let permits = |action: &_| context.browser().is_some() && context.permits(action);
-                remarks = profiles.add_signable(&mut derived, permits);
-            }
+            let (park, records) = (context.park(), context.records());
+            let month = (context.month().month, &drafted);
+            let due = match &drafted {
+                Drafted::Ready(all) => approval::due(all, reconciliation.as_ref(), park, &records),
+                _ => Vec::new(),
+            };
+            let mut unsigned = Unsigned {
+                requests: &requests,
+                derived: &due,
+                is_signable: false,
+            };
+            let own = unsigned.derived_for(month.0);
+            let mut actions = own.iter().flat_map(|it| &it.actions);
+            unsigned.is_signable =
+                context.browser().is_some() && actions.all(|it| context.permits(it));
 
             let review = Review {
                 reconciliation: reconciliation.as_ref(),
                 edition: context.ledger.edition(EDITIONS),
             };
-            let month = (context.month().month, &drafted);
-            let unsigned = Unsigned::new(&requests, &derived).with_remarks(&remarks);
-            let due = drafted.month(month.0);
-            let due = due.map_or_else(Vec::new, |it| {
-                unsigned.derived_for(it, review, context.park())
-            });
-            let mut actions = due.iter().flat_map(|it| &it.actions);
-            let is_signable = context.browser().is_some() && actions.all(|it| context.permits(it));
             Some(draft::render(
                 month,
-                (review, unsigned.signable(is_signable)),
+                (review, unsigned),
                 &customers,
                 &context.fields,
-                &context.records(),
-                context.park(),
+                &records,
+                park,
             ))
         })
         .await
@@ -239,7 +238,7 @@ async fn notices(context: OfficeContext) -> Page {
     let customers = context.customers().await?;
     context
         .page(move |context| {
-            let notices = Notices::of(&context.ledger, context.park());
+            let notices = context.notices().ok()?;
             Some(bills::notices(notices.as_ref(), &customers))
         })
         .await

@@ -341,6 +341,17 @@ pub(super) fn offices() -> Vec<Route> {
             .refuses(404, "This node has not kept that month's state."),
         ),
         route(
+            "/v1/books",
+            get(corrections::books),
+            Operation::get(
+                "Get the books of the closed months",
+                "With the state, they let `wattle` draft and check a month as the node does. Their \
+                 encoding is internal.",
+            )
+            .signed("The key does not have an administrative role.")
+            .answers(200, Content::Bytes, "The books."),
+        ),
+        route(
             "/v1/browser-keys",
             get(browser_keys::keys),
             Operation::get(

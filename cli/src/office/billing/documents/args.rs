@@ -10,6 +10,7 @@ use wattle_reports::payment::Date;
 use wattle_words::amount;
 
 use crate::shared::changes::review::Consent;
+use crate::shared::terminal::doubts::Yes;
 use crate::shared::terminal::output::ReportFormat;
 
 #[derive(Debug, Subcommand)]
@@ -27,6 +28,8 @@ pub(crate) enum DocumentCommand {
         /// Write payment notices for the oldest open month, where its readings settle the amount
         #[arg(long, conflicts_with_all = ["draft", "month"])]
         notices: bool,
+        #[command(flatten)]
+        yes: Yes,
     },
     /// Write a month's vouchers, VAT invoice lines and notes, even before it closes
     Vouchers(FilesArgs),

@@ -29,6 +29,7 @@ use crate::shared::client::records::{NodeRecords, if_available};
 use crate::shared::client::restore;
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
+use crate::shared::terminal::doubts::Yes;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 
@@ -48,6 +49,7 @@ struct WrittenFiles<'a> {
 
 pub(super) fn notices(
     args: &FilesArgs,
+    yes: Yes,
     books: Books<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
@@ -58,7 +60,8 @@ pub(super) fn notices(
         Some(&park.reader_key()?),
         &BTreeMap::new(),
     )?;
-    let ledger = records.ledger()?.ok_or_else(|| {
+    let copy = records.ledger()?.zip(records.park_books()?);
+    let (ledger, closed) = copy.ok_or_else(|| {
         Failure::new(
             Exit::Failure,
             tr!("payment notices need a copy of the park's state"),
@@ -68,7 +71,8 @@ pub(super) fn notices(
             ),
         )
     })?;
-    let notices = Notices::of(&ledger, park.office(&books.registry))?;
+    let requests = books.client.requests()?.requests;
+    let notices = Notices::of(&ledger, &closed, &requests, park.office(&books.registry))?;
 
     for customer in &books.customers {
         if let Some(reason) = notices.withheld.get(&customer.id) {
@@ -89,10 +93,8 @@ pub(super) fn notices(
         ));
     }
 
-    let basis = wattle_office::price_basis::of_bills(None, notices.month, office);
-    if let Some(text) = basis.sentence(notices.month) {
-        inform!("{}", tr!("warning: {}", text));
-    }
+    yes.confirm(&notices.doubts, Some(park.settings))?;
+    output.doubts.clone_from(&notices.doubts);
 
     let mut written = WrittenFiles::start(args, notices.month)?;
     written.add_bills("notice-", &bills, office)?;

@@ -264,7 +264,7 @@ type Mistake = (
 
 /// Each case has the check, the mistake, and text expected in the problem and in its remedy.
 #[rustfmt::skip]
-const MISTAKES: [Mistake; 38] = [
+const MISTAKES: [Mistake; 39] = [
     ("rights of keys and folders", |seen| seen.secrets[0].1 = 0o755, "mode 755", "chmod 700 /"),
     ("rights of keys and folders",
         |seen| seen.secrets.push(("/d/registrar.pem".into(), 0o644)), "644",
@@ -346,8 +346,8 @@ const MISTAKES: [Mistake; 38] = [
         let tariff = json!({
             "id": 1, "from": 1, "price": 1,
             "by_calendar": {
-            "months": vec![vec![0; 12]; 4],
-            "days": [[{ "until_quarter": 96, "price": 1 }]],
+            "months": [vec![0; 12], vec![0; 12], vec![1; 12], vec![0; 12]],
+            "days": [[{ "until_quarter": 96, "price": 1 }], [{ "until_quarter": 96, "price": 2 }]],
         },
         });
         registered(seen).tariffs = vec![serde_json::from_value(tariff).unwrap()];
@@ -356,6 +356,10 @@ const MISTAKES: [Mistake; 38] = [
         let spot = json!({ "terms": [], "next": 9, "expected": [], "missing_since": 1_900_000 });
         registered(seen).spot = Some(serde_json::from_value(spot).unwrap());
     }, "missing since 2024", "wattle registrar spot prices FILE"),
+    ("months are approved", |seen| {
+        let billing = json!({ "from": 1, "meters": [], "overdue_approval": "2026-11" });
+        registered(seen).billing = Some(serde_json::from_value(billing).unwrap());
+    }, "2026-11 is not approved", "wattle billing approve"),
     ("meters report", |seen| {
         one(seen).tree_size += 1;
         let since = DeliveryInterval(2_000_000);

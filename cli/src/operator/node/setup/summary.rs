@@ -9,7 +9,6 @@ use wattle_client::api::{MonthState, UnclosedMonth};
 use wattle_defaults::park::UTC_OFFSET_MINUTES;
 use wattle_formats::hash::Hash;
 use wattle_market::interval::Timestamp;
-use wattle_reports::payment::Date;
 use wattle_words::moment::minute_text;
 use wattle_words::shown;
 use wattle_words::terminal::{line, paragraph};
@@ -146,9 +145,8 @@ impl Summary {
             .filter(|it| it.state != MonthState::Locked)
         {
             let text = tr!(
-                "If nobody approves {0}, it closes by itself on {1} or later.",
-                month.month,
-                Date::of(month.closes_ms, UTC_OFFSET_MINUTES)
+                "The office approves each month before it is billed, starting with {}.",
+                month.month
             );
             paragraph(writer, &text)?;
         }

@@ -50,9 +50,10 @@ pub(crate) struct AmendArgs {
     /// Meter ID
     #[arg(long, value_name = "ID")]
     pub(crate) meter: u32,
-    /// Start of the first corrected interval
-    #[arg(long, value_name = "TIME")]
-    pub(crate) from: Moment,
+    /// Start of the first corrected interval [default with --ratio: the meter's latest replacement
+    /// or reset in the unlocked months, or else their start]
+    #[arg(long, value_name = "TIME", required_unless_present = "ratio")]
+    pub(crate) from: Option<Moment>,
     /// Primary rating, such as 250kW
     #[arg(long, value_name = "POWER", value_parser = amount::power)]
     pub(crate) rated: Option<u32>,

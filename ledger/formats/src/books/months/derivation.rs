@@ -64,7 +64,7 @@ pub(super) struct Derivation {
     pub(super) export_credits: BTreeMap<LocalMonth, Money>,
     energy_charges: BTreeMap<LocalMonth, AverageInputs>,
     terms: Versions<BillingTerms>,
-    sharing_rules: Vec<SharingRule>,
+    pub(super) sharing_rules: Vec<SharingRule>,
     pub(super) sharing_rates: BTreeMap<LocalMonth, SharingRate>,
     points: BTreeMap<MeterId, PointId>,
     setups: BTreeMap<MeterId, Versions<MeterSetup>>,

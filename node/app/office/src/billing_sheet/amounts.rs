@@ -5,10 +5,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_client::api::{Draft, DraftMonth};
+use wattle_client::api::Draft;
 use wattle_files::sheet::SheetRole;
-use wattle_formats::books::Reconciliation;
-use wattle_formats::registration::Role;
 use wattle_market::interval::LocalMonth;
 use wattle_reports::account::Customer;
 use wattle_reports::comparison::{ComparedFigures, Comparison};
@@ -17,10 +15,8 @@ use wattle_reports::invoice::Bill;
 use super::charges::{self, ChargeColumn};
 use super::sums::{self, Sums};
 use super::{Conversion, ConvertedRow, RowStatus, registers};
+use crate::Park;
 use crate::plan::documents::BillSource;
-use crate::plan::shared_energy;
-use crate::review::Impact;
-use crate::{Park, Records};
 
 /// What a sheet says about each tenant's bill.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -105,14 +101,8 @@ impl SheetAmounts {
         serde_json::to_string(self).expect("names and numbers serialize")
     }
 
-    /// Compares them with the month's draft, including its shared energy.
-    pub fn compare(
-        &self,
-        (draft, reconciliation): (&Draft, Option<&Reconciliation>),
-        customers: &[Customer],
-        park: Park<'_>,
-        records: &dyn Records,
-    ) -> Comparison {
+    /// Compares them with the month's draft.
+    pub fn compare(&self, draft: &Draft, customers: &[Customer], park: Park<'_>) -> Comparison {
         let bill = |customer: &Customer| -> Option<Bill> {
             BillSource::select(customer, self.month, Some(draft), park)?.bill(None, park)
         };
@@ -126,39 +116,9 @@ impl SheetAmounts {
             comparison.add_unregistered(name, figures);
         }
 
-        let month = draft.months.iter().find(|it| it.status.month == self.month);
-        if let Some(month) = month.zip(reconciliation) {
-            add_pending_share(&mut comparison, month, park, records);
-        }
         charges::offer(&self.charges, &mut comparison);
         self.sums.report(&mut comparison);
         comparison
-    }
-}
-
-/// Adds the shared energy that is measured but not signed yet, since approval signs it first.
-/// `records` must be able to try a plan.
-pub fn add_pending_share(
-    comparison: &mut Comparison,
-    (draft, reconciliation): (&DraftMonth, &Reconciliation),
-    park: Park<'_>,
-    records: &dyn Records,
-) {
-    let trial = shared_energy::outdated(draft, reconciliation, park).and_then(|update| {
-        let steps = Vec::from_iter(
-            update
-                .actions
-                .iter()
-                .map(|action| (Role::Registrar, action)),
-        );
-        records.trial(&steps, Impact::Replacement)
-    });
-    let changes = trial.into_iter().flat_map(|it| it.effect.bills);
-    for change in changes.filter(|it| it.month == draft.status.month) {
-        comparison.add_shared_energy(
-            change.participant,
-            i128::from(change.new.0) - i128::from(change.old.0),
-        );
     }
 }
 

@@ -248,13 +248,7 @@ fn notes(conversion: &Conversion<'_>) -> Vec<String> {
             day
         )),
         (_, Some(day)) => Some(wrong_day_text(day)),
-        _ => period.assumes_month_end(park).then(|| {
-            tr!(
-                "February 28 counts as the month's end. If the meters are always read on the 28th, \
-                 run this before you record the sheet: {}",
-                "wattle registrar start --reading-day 28"
-            )
-        }),
+        _ => None,
     });
     all
 }

@@ -27,6 +27,9 @@ pub(super) struct SheetPeriod {
     pub(super) other_day: Option<u8>,
     /// Whether the sheet is that of the month before the park's first, which it only opens.
     pub(super) is_opening: bool,
+    /// Whether it is a first round on February 28. That date cannot tell a park that reads at the
+    /// month's end from one that reads on the 28th.
+    pub(super) is_ambiguous: bool,
 }
 
 impl SheetPeriod {
@@ -101,14 +104,28 @@ impl SheetPeriod {
                 tr!("use a later sheet, or correct the date"),
             ));
         }
-        Ok(SheetPeriod {
+        let mut period = SheetPeriod {
             month,
             first: first.max(billed_from),
             last,
             read_at,
             other_day,
             is_opening,
-        })
+            is_ambiguous: false,
+        };
+        // A sheet that is dated March 1 has the same time as one of the day before.
+        let mut dates = sheet.rows.iter().filter_map(|row| row.get(SheetRole::Date));
+        let is_last_day = |text: &str| {
+            let at = park.interval(text);
+            at.is_ok_and(|at| LocalMonth::of(at, park.offset()) == month)
+        };
+        period.is_ambiguous = period.ends_short_february(park)
+            && (dates.any(is_last_day) || sheet.date.as_deref().is_some_and(is_last_day));
+        if period.is_ambiguous && sheet.reading_day == Some(READING_DAY_MAX) {
+            period.read_at = last.next().minus(DeliveryInterval::PER_DAY);
+            period.other_day = sheet.reading_day;
+        }
+        Ok(period)
     }
 
     /// Whether the sheet may set the park's reading day, because nothing has been billed by it.
@@ -116,9 +133,7 @@ impl SheetPeriod {
         self.other_day.filter(|_| self.is_first_round(park))
     }
 
-    /// Whether a first round on February 28 counts as that of the month's end. Its date cannot tell
-    /// such a park from one that reads on the 28th.
-    pub(super) fn assumes_month_end(&self, park: Park<'_>) -> bool {
+    fn ends_short_february(&self, park: Park<'_>) -> bool {
         let end = self.last.next();
         let last_day = end.minus(DeliveryInterval::PER_DAY)..=end;
 

@@ -226,6 +226,7 @@ pub(super) fn closing_time(
         .and_then(|it| it.until)
         .filter(|it| period.first < *it && *it < period.read_at);
     period::row_time(row.source, park)
+        .filter(|at| !period.is_ambiguous || *at != period.last.next())
         .or(left)
         .unwrap_or(period.read_at)
 }

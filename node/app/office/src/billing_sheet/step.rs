@@ -48,6 +48,11 @@ impl Conversion<'_> {
             readings: Vec::new(),
             waits: false,
         };
+        if self.missing_reading_day().is_some() {
+            step.problem = Some(tr!("Choose when the meters are read."));
+            return step;
+        }
+
         let mode = fields.parse("read").unwrap_or(ReadMode::DayShift);
         let tenants = super::list::of_tenants(self, mode);
         step.add_list(

@@ -11,7 +11,7 @@ mod restart;
 mod setup;
 
 pub use opening::Opening;
-pub(crate) use opening::billed_from_zero;
+pub(crate) use opening::{billed_from_zero, start_of};
 pub use questions::{Answers, LastRegister, Question, Subject, questions};
 
 use tr::tr;

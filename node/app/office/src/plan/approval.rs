@@ -1,14 +1,17 @@
 //! The treasurer's approval of a month, with a reason for each warning that it overrides.
 
+mod notices;
 mod prices;
 mod problems;
 
-pub use prices::price_remarks;
+pub(crate) use notices::notice_doubts;
+pub use prices::{check_stated, price_remarks};
 pub use problems::{Unsigned, problems};
 
 use tr::tr;
-use wattle_client::api::DraftMonth;
+use wattle_client::api::{Draft, DraftMonth, MonthState};
 use wattle_formats::books::{Overcharge, Reconciliation};
+use wattle_formats::edition::LONG_WAIT;
 use wattle_formats::event::Action;
 use wattle_formats::limits::TEXT_BYTES_MAX;
 use wattle_formats::record::{Override, RECORD_EDITION, Record};
@@ -16,8 +19,10 @@ use wattle_formats::registration::is_text;
 use wattle_market::interval::LocalMonth;
 use wattle_reports::comparison::real_bills_notice;
 
-use super::{Doubt, DoubtCode, DoubtKind, Plan, Refusal};
-use crate::Park;
+use super::derive::{self, Derived};
+use super::gap_profile::GapProfiles;
+use super::{Doubt, DoubtCode, DoubtKind, Plan, Refusal, shared_energy};
+use crate::{Park, Records};
 
 /// What an approval considers besides the draft.
 #[derive(Debug, Clone, Copy)]
@@ -59,6 +64,31 @@ impl Warning {
             DoubtCode::DraftWarnings | DoubtCode::FailedChecks
         )
     }
+}
+
+/// What the registrar's key has yet to sign, in order. The draft includes all of it. Profiles and
+/// shared energy are due only while a month can be approved, and `reconciliation` is that month's.
+pub fn due(
+    draft: &Draft,
+    reconciliation: Option<&Reconciliation>,
+    park: Park<'_>,
+    records: &dyn Records,
+) -> Vec<Derived> {
+    let mut all = derive::due(park, records);
+    let open = draft.months.first();
+    let Some(open) = open.filter(|it| it.status.state == MonthState::Open) else {
+        return all;
+    };
+
+    // A gap across the month's end is divided by the next month's profile too.
+    let profiles = GapProfiles::of(&draft.months, &all, park, records).due;
+    all.extend(profiles.into_iter().map(|profile| Derived {
+        month: Some(open.status.month),
+        ..profile
+    }));
+    let own = reconciliation.filter(|it| it.month == open.status.month);
+    all.extend(own.and_then(|own| shared_energy::outdated(open, own, park)));
+    all
 }
 
 /// What a draft says besides its flags and checks: the remarks on its prices, and the other
@@ -125,10 +155,7 @@ pub fn approve(
     if park.genesis.is_move_in() && draft.status.first == park.genesis.body().first_interval {
         plan.notes.push(real_bills_notice(draft.status.month));
     }
-    plan.doubts = match warnings {
-        [] => doubts(&problems(draft, review, Unsigned::default(), park)),
-        _ => doubts(warnings),
-    };
+    plan.doubts = doubts(warnings);
 
     let mut overrides = Vec::new();
     // A node that reconciles no months knows no records either.
@@ -154,6 +181,14 @@ pub fn approve(
     }
 
     plan.actions = Record::of_overrides(overrides);
+    let bills = draft
+        .bills
+        .iter()
+        .filter_map(|it| it.invoice.as_ref()?.billing.as_ref());
+    for own in bills.filter(|it| !it.guessed.is_empty() && review.edition >= LONG_WAIT) {
+        let record = Record::of_guessed_hours(own.bill.participant, own.bill.month, &own.guessed);
+        plan.actions.push(record);
+    }
     plan.actions.push(Action::ApproveMonth {
         month: draft.status.month,
     });

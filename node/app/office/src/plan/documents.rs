@@ -13,7 +13,6 @@ use wattle_reports::invoice;
 use wattle_reports::invoice::{Bill, Provisional};
 use wattle_reports::markup::Markup;
 use wattle_reports::overcharge::markup_sheet;
-use wattle_reports::payment::Date;
 use wattle_reports::sheet::Sheet;
 use wattle_reports::trading::has_sellers;
 use wattle_reports::trading::needs_intervals;
@@ -109,10 +108,7 @@ pub async fn notices<U: Usage>(
     let draft = Some(&notices.draft);
 
     let drafts = bills(&included, notices.month, draft, Detail::Days, usage, park).await?;
-    Ok(drafts
-        .into_iter()
-        .map(|bill| notices.notice(bill))
-        .collect())
+    Ok(drafts.into_iter().map(Bill::into_notice).collect())
 }
 
 /// The bills to print together. In a park without a market, the landlord's own use is not one.
@@ -126,13 +122,16 @@ pub fn balance(
     customer: &Customer,
     position: Option<Position>,
     posted: &mut Balance,
-    today: Date,
+    park: Park<'_>,
 ) -> AccountSummary {
     if let Some(position) = position {
         position.align(posted);
     }
     let unbilled = position.map(|it| it.unbilled).unwrap_or_default();
-    AccountSummary::new(customer, posted, unbilled, today)
+    let mut summary = AccountSummary::new(customer, posted, unbilled, park.today());
+    summary.has_unstated_prices =
+        customer.is_prepaid && price_basis::is_unstated(customer.id, park);
+    summary
 }
 
 /// What the accountant gets for a month.

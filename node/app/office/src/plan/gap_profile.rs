@@ -11,16 +11,15 @@ use wattle_client::api::{DraftMonth, FlagKind, InstalledMeter, MonthState};
 use wattle_formats::event::Action;
 use wattle_formats::metering::LoadProfile;
 use wattle_formats::record::{DerivedEntry, Record};
-use wattle_formats::registration::{MeterId, Role};
+use wattle_formats::registration::MeterId;
 use wattle_market::calendar::DayKind;
-use wattle_market::interval::{DeliveryInterval, IntervalRange};
+use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalQuarter};
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 use wattle_words::shown;
 
 use super::derive::{self, Derived};
 use super::history::spread_energies;
-use crate::review::Impact;
 use crate::{Park, Records, directory};
 
 /// The name of a derived profile. Any other was typed, and stays.
@@ -40,7 +39,7 @@ const MEAN_WEIGHT: i128 = 20;
 /// What follows from a draft's long gaps.
 #[derive(Debug, Clone, Default)]
 pub struct GapProfiles {
-    /// The profiles that are not signed yet. They never stop an approval.
+    /// The profiles that are not signed yet.
     pub due: Vec<Derived>,
     /// One sentence for each gap whose meter has too few measured days.
     pub guesses: Vec<String>,
@@ -61,75 +60,56 @@ struct MeasuredDay {
 }
 
 impl GapProfiles {
-    /// Examines the gaps of an open month that lie between two registers.
-    pub fn of(draft: &DraftMonth, park: Park<'_>, records: &dyn Records) -> GapProfiles {
+    /// Examines the gaps of unlocked months that lie between two registers. The profiles are to be
+    /// signed after the `earlier` actions.
+    pub fn of(
+        drafts: &[DraftMonth],
+        earlier: &[Derived],
+        park: Park<'_>,
+        records: &dyn Records,
+    ) -> GapProfiles {
         let mut all = GapProfiles::default();
-        if draft.status.state != MonthState::Open {
-            return all;
-        }
-
-        for (meter, gap) in longest_gaps(draft) {
-            let installed = park.installed(meter);
-            let Some(installed) = installed.filter(|own| !is_typed(own, gap.range.first)) else {
-                continue;
-            };
-            let Some(days) = neighboring_days(installed, gap, draft, park, records) else {
-                continue;
-            };
-            match profile(&days) {
-                Some(profile) => all
-                    .due
-                    .extend(amendment(installed, &profile, gap, draft, park)),
-                None => all.guesses.extend(guess(meter, gap, draft, park)),
+        for draft in drafts
+            .iter()
+            .filter(|it| it.status.state != MonthState::Locked)
+        {
+            for (meter, gap) in longest_gaps(draft) {
+                let installed = amended(meter, earlier.iter().chain(&all.due), park);
+                let Some(installed) = installed.filter(|own| !is_typed(own, gap.range.first))
+                else {
+                    continue;
+                };
+                let Some(days) = neighboring_days(&installed, gap, draft, park, records) else {
+                    continue;
+                };
+                match profile(&days) {
+                    Some(profile) => all
+                        .due
+                        .extend(amendment(&installed, &profile, gap, draft, park)),
+                    None => all.guesses.extend(guess(meter, gap, draft, park)),
+                }
             }
         }
         all
     }
+}
 
-    /// Adds the profiles that an approver may sign to `derived`. The others stop no approval, so
-    /// they are returned as remarks, with the guesses.
-    pub fn add_signable(
-        self,
-        derived: &mut Vec<Derived>,
-        permits: impl Fn(&Action) -> bool,
-    ) -> Vec<String> {
-        let mut remarks = self.guesses;
-        for own in self.due {
-            if own.actions.iter().all(&permits) {
-                derived.push(own);
-            } else {
-                remarks.push(tr!("this still waits for wattle sign: {}", own.text));
-            }
+/// A meter with the setups that some unsigned actions give it.
+fn amended<'a>(
+    meter: MeterId,
+    unsigned: impl Iterator<Item = &'a Derived>,
+    park: Park<'_>,
+) -> Option<InstalledMeter> {
+    let mut installed = park.installed(meter)?.clone();
+    for action in unsigned.flat_map(|it| &it.actions) {
+        if let Action::AmendMeter(new) = action
+            && new.meter == meter
+        {
+            installed.setups.retain(|(from, _)| *from < new.from);
+            installed.setups.push((new.from, new.setup.clone()));
         }
-        remarks
     }
-
-    /// What a draft says about them. With `records` that can try a plan, it has the new totals.
-    pub fn remarks(&self, records: &dyn Records) -> Vec<String> {
-        let due = self.due.iter();
-        let mut remarks =
-            Vec::from_iter(due.map(|own| tr!("this is not in the drafts yet: {}", own.text)));
-
-        let actions = self.due.iter().flat_map(|own| &own.actions);
-        let steps = Vec::from_iter(actions.map(|action| (Role::Registrar, action)));
-        let trial = (!steps.is_empty()).then(|| records.trial(&steps, Impact::Replacement));
-        let changes = trial
-            .flatten()
-            .into_iter()
-            .flat_map(|trial| trial.effect.bills);
-        remarks.extend(changes.map(|change| {
-            tr!(
-                "with that shape, the bill of {0} for {1} is {2} instead of {3}",
-                change.name,
-                change.month,
-                shown::money(change.new.0.into()),
-                shown::money(change.old.0.into())
-            )
-        }));
-
-        remarks.extend(self.guesses.iter().cloned());
-        remarks
-    }
+    Some(installed)
 }
 
 fn longest_gaps(draft: &DraftMonth) -> BTreeMap<MeterId, Gap> {
@@ -184,7 +164,9 @@ fn neighboring_days(
 ) -> Option<Vec<MeasuredDay>> {
     let month = IntervalRange::new(draft.status.first, draft.status.last);
     let first = month.first.minus(DAYS_MAX * DAY);
-    let last = month.last.plus(DAYS_MAX * DAY).min(park.now);
+    // Only whole days count, so that a profile does not change between a draft and its approval.
+    let today = LocalQuarter::of(park.now, park.offset()).quarter_of_day;
+    let last = (month.last.plus(DAYS_MAX * DAY)).min(park.now.minus(u64::from(today) + 1));
     // A profile has a weight for each hour, so hourly registers are enough.
     let registers = records.registers(meter.meter, (first.minus(1), last))?;
     let energies = spread_energies(&registers, DeliveryInterval::PER_HOUR);

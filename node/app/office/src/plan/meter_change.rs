@@ -1,18 +1,19 @@
 //! The replacement of a meter.
 
 use tr::tr;
+use wattle_client::api::BillingStatus;
 use wattle_files::ratio_text;
 use wattle_formats::event::Action;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::metering::{BANDS, BillingRead};
 use wattle_formats::registration::{MeterId, Ratio};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, IntervalRange};
 use wattle_market::units::WattHours;
 use wattle_words::shown;
 
 use super::correction::{Correction, Input, Restart};
 use super::history::History;
-use super::{Doubt, DoubtCode, Plan, Refusal};
+use super::{Doubt, DoubtCode, Plan, Refusal, adoption, shared_energy};
 
 use crate::{Park, Records, directory};
 
@@ -114,6 +115,19 @@ impl MeterChange {
         let at = self.interval.minus(1);
         History::load(self.meter, at, records).map_or(Ratio::ONE, |it| it.ratio(self.interval))
     }
+}
+
+/// From when a corrected ratio applies, unless somebody says otherwise: the start of the meter's
+/// present device, as far as those months are unlocked. An earlier device had its own ratio.
+pub fn ratio_start(meter: MeterId, status: &BillingStatus, park: Park<'_>) -> DeliveryInterval {
+    let unlocked = shared_energy::first_unlocked(status, park);
+    let first = IntervalRange::of_month(unlocked, park.offset()).first;
+    let changes = park.installed(meter).into_iter().flat_map(|it| &it.ratios);
+    let billed_from = park.registry.billing.as_ref().map(|rules| rules.from);
+    let starts = changes.map(|(from, _)| *from).chain(billed_from);
+    starts
+        .chain(adoption::start_of(meter, park))
+        .fold(first, Ord::max)
 }
 
 /// The reason that is recorded for a repeated replacement if the user gives none.

@@ -472,7 +472,7 @@ pub fn submit_block(
         }),
         _ => None,
     };
-    explain_funds(&mut plan, collateral, trader);
+    explain_funds(&mut plan, collateral, trader, park);
     Ok(plan)
 }
 
@@ -526,12 +526,12 @@ fn check(items: &[OrderItem], replaced: &[&OpenOrder], trader: Trader<'_>, park:
         ..Plan::default()
     };
     let needed = collateral(items, park).map(|(_, total)| Money(total.0.saturating_sub(released)));
-    explain_funds(&mut plan, needed, trader);
+    explain_funds(&mut plan, needed, trader, park);
     plan
 }
 
 /// Explains a lack of funds with the figures of the trader's account.
-fn explain_funds(plan: &mut Plan, needed: Option<Money>, trader: Trader<'_>) {
+fn explain_funds(plan: &mut Plan, needed: Option<Money>, trader: Trader<'_>, park: Park<'_>) {
     if let Some(obstacle) = &mut plan.obstacle
         && obstacle.rule == Some(Rejection::InsufficientCollateral)
         && let Some(needed) = needed
@@ -542,7 +542,19 @@ fn explain_funds(plan: &mut Plan, needed: Option<Money>, trader: Trader<'_>) {
             shown::amount(needed),
             account.funds_calculation()
         );
-        obstacle.remedy = Some(account.funds_remedy(needed));
+        let remedy = account.funds_remedy(needed);
+        let billing = park.registry.billing.as_ref();
+        let overdue = billing.and_then(|it| it.overdue_approval);
+        obstacle.remedy = Some(match overdue.filter(|_| account.not_billed > 0) {
+            Some(month) => tr!(
+                "unbilled charges of {0} use up your credit, because the park office has not \
+                 approved {1}. Ask it to approve that month, and pay the bill. Or {2}",
+                shown::money(account.not_billed),
+                month,
+                remedy
+            ),
+            None => remedy,
+        });
     }
 }
 

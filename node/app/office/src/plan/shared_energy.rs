@@ -6,7 +6,7 @@
 mod losses;
 
 use tr::tr;
-use wattle_client::api::{BillingStatus, DraftMonth, MonthState};
+use wattle_client::api::{BillingStatus, DraftMonth, DraftShare, MonthState, UnclosedMonth};
 use wattle_formats::bill::BilledMeter;
 use wattle_formats::books::{Reconciliation, narrow, net_use_by_point};
 use wattle_formats::event::Action;
@@ -174,6 +174,25 @@ pub(crate) struct Sharing {
     pub(crate) is_measured: bool,
 }
 
+impl Sharing {
+    /// What a draft says about it. Before the utility's bill, the limit on catching up is unknown.
+    pub(crate) fn of_draft(
+        &self,
+        draft: &DraftMonth,
+        awaited: Awaited,
+        park: Park<'_>,
+    ) -> DraftShare {
+        let mut meters = draft.bills.iter().flat_map(|it| &it.meters);
+        let is_forecast = meters.any(|it| it.estimated > 0 && !is_awaited(it, awaited, park));
+        let catches_up = self.balance.is_some_and(|it| it.brought_forward.0 > 0);
+        DraftShare {
+            shared: self.shared,
+            balance: self.balance,
+            is_provisional: is_forecast || catches_up && draft.status.utility_bill.is_none(),
+        }
+    }
+}
+
 /// Which meters must have been read for a measurement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Awaited {
@@ -264,7 +283,7 @@ fn common_areas(draft: &DraftMonth, awaited: Awaited, park: Park<'_>) -> Option<
         return None;
     }
 
-    let applied = applied(month, terms, park);
+    let applied = applied_in(&draft.status, park);
     let fixed_bp = applied.map_or(terms.loss_bp, |it| it.replaced_bp);
     let mut shared = SharedEnergy::new(month, fixed_bp);
     let mut remarks = Vec::new();
@@ -312,15 +331,10 @@ pub(crate) fn unread_common_areas(draft: &DraftMonth, park: Park<'_>) -> Vec<Str
     unread.map(unread_text).collect()
 }
 
-/// Whether a month shares energy that its drafts do not include yet.
-pub fn awaits_approval(draft: &DraftMonth, park: Park<'_>) -> bool {
-    let month = draft.status.month;
-    draft.status.state != MonthState::Locked
-        && park
-            .registry
-            .sharing_rule(month)
-            .is_some_and(SharingRule::is_on)
-        && park.registry.shared_energy_of(month).is_none()
+/// Whether a month shares energy.
+pub(crate) fn shares(status: &UnclosedMonth, park: Park<'_>) -> bool {
+    let rule = park.registry.sharing_rule(status.month);
+    rule.is_some_and(SharingRule::is_on) && terms_at(status.last, park).average.is_none()
 }
 
 fn has_closing_readings(
@@ -344,7 +358,7 @@ fn unread_text(point: PointId) -> String {
 }
 
 /// The actions that bring a month's loss uplift up to date with its shared energy, if any do.
-pub fn outdated(
+pub(crate) fn outdated(
     draft: &DraftMonth,
     reconciliation: &Reconciliation,
     park: Park<'_>,
@@ -360,15 +374,13 @@ pub(crate) fn update(
     park: Park<'_>,
 ) -> Option<Derived> {
     let month = draft.status.month;
-    let first = draft.status.first;
-    let last = draft.status.last;
     if draft.status.state != MonthState::Open {
         return None;
     }
 
-    let terms = terms_at(last, park);
+    let terms = terms_at(draft.status.last, park);
     let recorded = park.registry.shared_energy_of(month);
-    let applied = applied(month, terms, park);
+    let applied = applied_in(&draft.status, park);
     let balance = sharing.and_then(|it| it.balance);
     let is_balanced = balance == park.registry.loss_balance_of(month);
     let (loss_bp, record, text) = match sharing.map(|it| it.shared) {
@@ -391,19 +403,7 @@ pub(crate) fn update(
         ),
     };
 
-    let set = |from, terms| {
-        let action = Action::SetBillingTerms { from, terms };
-        action.backdate(&tr!("shared energy of {}", month))
-    };
-    let mut actions = Vec::new();
-    if loss_bp != terms.loss_bp {
-        // The next month gets its own terms first, so that an interruption cannot change it.
-        let mut versions = park.registry.billing.iter().flat_map(|it| &it.terms);
-        if versions.all(|(from, _)| *from != last.next()) {
-            actions.push(set(last.next(), terms));
-        }
-        actions.push(set(first, BillingTerms { loss_bp, ..terms }));
-    }
+    let mut actions = set_rate(&draft.status, loss_bp, park);
     actions.push(record);
     actions.extend(balance.map(|it| it.action()));
 
@@ -414,10 +414,29 @@ pub(crate) fn update(
     })
 }
 
+/// The actions that give one month a loss uplift, unless it has that.
+pub(crate) fn set_rate(status: &UnclosedMonth, loss_bp: u32, park: Park<'_>) -> Vec<Action> {
+    let terms = terms_at(status.last, park);
+    let set = |from, terms| {
+        let action = Action::SetBillingTerms { from, terms };
+        action.backdate(&tr!("shared energy of {}", status.month))
+    };
+    if loss_bp == terms.loss_bp {
+        return Vec::new();
+    }
+
+    // The next month gets its own terms first, so that an interruption cannot change it.
+    let next = status.last.next();
+    let mut versions = park.registry.billing.iter().flat_map(|it| &it.terms);
+    let inherits = status.state != MonthState::Running && versions.all(|(from, _)| *from != next);
+    let own = set(status.first, BillingTerms { loss_bp, ..terms });
+    Vec::from_iter(inherits.then(|| set(next, terms)).into_iter().chain([own]))
+}
+
 /// The month's recorded calculation, unless its loss uplift was changed afterwards.
-fn applied(month: LocalMonth, terms: BillingTerms, park: Park<'_>) -> Option<SharedEnergy> {
-    let recorded = park.registry.shared_energy_of(month);
-    recorded.filter(|it| it.rate_bp() == terms.loss_bp)
+pub(crate) fn applied_in(status: &UnclosedMonth, park: Park<'_>) -> Option<SharedEnergy> {
+    let recorded = park.registry.shared_energy_of(status.month);
+    recorded.filter(|it| it.rate_bp() == terms_at(status.last, park).loss_bp)
 }
 
 fn terms_at(at: DeliveryInterval, park: Park<'_>) -> BillingTerms {

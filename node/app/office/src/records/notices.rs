@@ -3,24 +3,21 @@
 use std::collections::BTreeMap;
 
 use tr::tr;
-use wattle_client::api::{Draft, DraftBill, DraftMonth, FlagKind, Registry};
+use wattle_client::api::{Draft, DraftBill, DraftMonth, FlagKind, Registry, WaitingRequest};
 use wattle_formats::bill::{BilledMeter, LineKind};
-use wattle_formats::books::Reconciliation;
-use wattle_formats::record::{HandReadPool, SharedEnergy};
-use wattle_formats::registration::{ParticipantId, Point, Role};
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_formats::record::HandReadPool;
+use wattle_formats::registration::{ParticipantId, Point};
+use wattle_market::interval::LocalMonth;
 use wattle_reports::account::Customer;
-use wattle_reports::checks::{draft, reconciliation};
-use wattle_reports::invoice::Bill;
+use wattle_reports::checks::draft;
 use wattle_state::State;
-use wattle_state::billing::{PeriodEnd, Rehearsal};
+use wattle_state::billing::PeriodEnd;
 use wattle_state::ledger::Ledger;
-use wattle_words::moment::of_month;
 
-use super::{books_of, registry_after};
+use super::{ParkBooks, Proposal, Rehearsed};
 use crate::Park;
-use crate::plan::shared_energy::{self, Awaited};
-use crate::plan::{Refusal, derive};
+use crate::plan::{Doubt, Refusal, approval};
+use crate::review::check_facts;
 
 /// The oldest open month, as it will be when it has ended.
 #[derive(Debug)]
@@ -33,81 +30,57 @@ pub struct Notices {
     pub registry: Registry,
     /// Why each of these bills can still change.
     pub withheld: BTreeMap<ParticipantId, String>,
-    /// The month's shared energy, if the round has measured it.
-    pub shared_energy: Option<SharedEnergy>,
-    /// Whether its rate still depends on interval data, or on the utility bill.
-    pub is_share_provisional: bool,
+    /// What the approval would doubt about the others. Probable mistakes need a confirmation.
+    pub doubts: Vec<Doubt>,
 }
 
 impl Notices {
-    /// Runs a copy of a ledger to the end of its oldest open month.
+    /// Runs a copy of a ledger to the end of its oldest open month. `requests` are the forms on
+    /// the waiting list.
     ///
     /// # Errors
-    /// If that month has no reading rule.
-    pub fn of(ledger: &Ledger, park: Park<'_>) -> Result<Notices, Refusal> {
-        let month = ledger
-            .state()
-            .oldest_open_month()
-            .ok_or_else(without_rule)?;
-        let (_, last) = of_month(month, park.offset()).ok_or_else(without_rule)?;
-        park.registry.reading_rule(last).ok_or_else(without_rule)?;
+    /// If that month has no reading rule, or lacks a fact that its approval needs.
+    pub fn of(
+        ledger: &Ledger,
+        books: &ParkBooks,
+        requests: &[WaitingRequest],
+        park: Park<'_>,
+    ) -> Result<Notices, Refusal> {
+        let status = draft::unclosed_months(ledger.state()).into_iter().next();
+        let status = status.filter(|it| park.registry.reading_rule(it.last).is_some());
+        let status = status.ok_or_else(without_rule)?;
 
-        let mut copy = Rehearsal::new(ledger.clone());
-        copy.run_until(last.plus(DeliveryInterval::PER_DAY).start());
-        let (mut draft, reconciled) = drafted(&copy, month, park).ok_or_else(without_rule)?;
-
-        let awaited = Awaited::HandReadMeters;
-        let sharing = shared_energy::sharing(&draft.months[0], &reconciled, awaited, park);
-        let update = shared_energy::update(&draft.months[0], sharing.as_ref(), park);
-        let actions = derive::plan(update.as_slice()).actions;
-        for action in &actions {
-            copy.apply(Role::Registrar, action.clone())?;
-        }
-        if !actions.is_empty() {
-            (draft, _) = drafted(&copy, month, park).ok_or_else(without_rule)?;
-        }
-
+        let mut copy = Rehearsed::new(ledger, park, Some(books));
+        let proposal = Proposal::at_end(&mut copy, &status);
+        let month = proposal.draft.months.first().ok_or_else(without_rule)?;
+        let park = copy.park();
         let outlook = Outlook {
             state: copy.state(),
-            month: &draft.months[0],
+            month,
             registry: park.registry,
-            is_share_measured: sharing.as_ref().is_some_and(|it| it.is_measured),
+            is_share_measured: proposal.is_share_measured || status.approved,
         };
         let withheld = outlook.withheld();
-        let measured_share = sharing.as_ref().filter(|_| outlook.is_round_read());
-        let waits = sharing.as_ref().and_then(|it| it.balance);
-        let is_share_provisional = !outlook.meters().all(|it| outlook.is_read(it))
-            || waits.is_some_and(|it| it.brought_forward.0 > 0 || it.carried_forward().0 > 0);
 
-        draft.calculated_ms = ledger.state().clock().time;
-        let registry = Registry {
-            log: park.registry.log,
-            display_name: park.registry.display_name.clone(),
-            ..registry_after(copy.ledger(), &actions, park.registry)
-        };
+        let mut doubts = Vec::new();
+        if !status.approved {
+            approval::check_stated(month, None, park)?;
+            let reconciled = copy.reconcile(&proposal.months.drafts).pop();
+            doubts = approval::notice_doubts(month.clone(), reconciled, &withheld, requests, park);
+            check_facts(&doubts)?;
+        }
         Ok(Notices {
-            month,
-            draft,
-            registry,
+            month: status.month,
+            registry: park.registry.clone(),
+            draft: proposal.draft,
             withheld,
-            shared_energy: measured_share.map(|it| it.shared),
-            is_share_provisional,
+            doubts,
         })
     }
 
     /// Whether a customer gets a notice.
     pub fn includes(&self, customer: &Customer) -> bool {
         !customer.is_landlord && !self.withheld.contains_key(&customer.id)
-    }
-
-    /// Turns one of the draft's bills into its notice.
-    pub fn notice(&self, bill: Bill) -> Bill {
-        let notice = bill.into_notice();
-        if self.is_share_provisional {
-            notice.with_forecast_share()
-        } else {
-            notice
-        }
     }
 }
 
@@ -116,14 +89,6 @@ fn without_rule() -> Refusal {
         tr!("payment notices need an open month with a reading day"),
         "wattle registrar start --reading-day DAY".to_owned(),
     )
-}
-
-fn drafted(copy: &Rehearsal, month: LocalMonth, park: Park<'_>) -> Option<(Draft, Reconciliation)> {
-    let drafted = copy.clone().draft_through(month);
-    let books = books_of(park.registry);
-    let reconciled = reconciliation::drafted(&books, copy.state(), &drafted.months).pop()?;
-    let draft = draft::review(copy.state(), &drafted, park.registry.log);
-    (!draft.months.is_empty()).then_some((draft, reconciled))
 }
 
 /// What a month's bills still depend on.
@@ -139,15 +104,16 @@ impl Outlook<'_> {
         self.month.bills.iter().flat_map(|it| &it.meters)
     }
 
-    /// Whether the share is measured, and every hand-read meter has its closing reading.
+    /// Whether every hand-read meter has its closing reading.
     fn is_round_read(&self) -> bool {
         let is_periodic = |it: &&BilledMeter| self.state.billing.is_periodic(it.meter, it.last);
-        self.is_share_measured && self.meters().filter(is_periodic).all(|it| self.is_read(it))
+        self.meters().filter(is_periodic).all(|it| self.is_read(it))
     }
 
     fn withheld(&self) -> BTreeMap<ParticipantId, String> {
         let rule = self.registry.sharing_rule(self.month.status.month);
-        let is_share_open = rule.is_some() && !self.is_round_read();
+        let is_share_open =
+            rule.is_some_and(|it| it.is_on()) && !(self.is_share_measured && self.is_round_read());
 
         let bills = self.month.bills.iter();
         bills
@@ -190,9 +156,11 @@ impl Outlook<'_> {
         } else if is_pooled || bill.meters.iter().any(|it| self.depends_on_neighbors(it)) {
             Some(tr!("the amount depends on the pool or on a contract"))
         } else if is_share_open && points().any(bears_share) {
-            Some(tr!(
-                "shared energy needs the closing readings of all meters"
-            ))
+            Some(if self.is_round_read() {
+                tr!("the shared energy cannot be measured; wattle billing draft says why")
+            } else {
+                tr!("shared energy needs the closing readings of all meters")
+            })
         } else {
             None
         }

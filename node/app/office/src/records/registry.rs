@@ -273,6 +273,7 @@ fn billing(state: &State) -> Option<RegisteredBilling> {
 
     Some(RegisteredBilling {
         from,
+        overdue_approval: state.overdue_approval(),
         meters: meters.collect(),
         terms: state
             .registry

@@ -95,7 +95,7 @@ pub fn unconfirmed(doubts: &[Doubt], confirmed: Confirmed) -> Vec<Doubt> {
 }
 
 /// Refuses all missing facts at once, since no confirmation can pass them.
-pub(super) fn check_facts(doubts: &[Doubt]) -> Result<(), Refusal> {
+pub(crate) fn check_facts(doubts: &[Doubt]) -> Result<(), Refusal> {
     let missing = unconfirmed(doubts, Confirmed::ALL);
     if missing.is_empty() {
         return Ok(());

@@ -44,9 +44,6 @@ pub struct Effect {
     /// What follows from the plan, such as an average price. The amounts include it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub derived: Vec<String>,
-    /// The months whose amounts are those before their shared energy is calculated.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub before_shared_energy: Vec<LocalMonth>,
     /// The checks of the reconciliation that would start to fail.
     pub new_failures: Vec<String>,
     /// The checks that would stop failing.
@@ -130,13 +127,7 @@ impl Effect {
             rows.push((tr!("Draft bills"), tr!("unchanged")));
         }
 
-        for month in &self.before_shared_energy {
-            let text = tr!("before shared energy is calculated");
-            rows.push((tr!("Amounts for {}", month), text));
-        }
-        let is_complete =
-            |result: &&ResultChange| !self.before_shared_energy.contains(&result.month);
-        for result in self.landlord.iter().filter(is_complete) {
+        for result in &self.landlord {
             let text = match (result.old, result.new) {
                 (None, None) if result.billed.0 < 0 => {
                     tr!("falls by {}", yuan(Money(result.billed.0.saturating_neg())))
@@ -228,7 +219,6 @@ impl Effect {
         self.bills.extend(open.bills);
         self.landlord.extend(open.landlord);
         self.derived = open.derived;
-        self.before_shared_energy = open.before_shared_energy;
         self.new_failures = open.new_failures;
         self.resolved_failures = open.resolved_failures;
     }

@@ -169,6 +169,22 @@ impl Examiner<'_> {
         if old_ratio != new.ratio {
             let load = self.load(new, old_ratio);
             self.ratio(meter, from, old_ratio, new.ratio, load);
+
+            let is_restart = |at: DeliveryInterval| {
+                let known = self.records.registers(meter, (at.minus(1), at));
+                known.is_some_and(|it| it.segments.iter().skip(1).any(|it| it.last != it.start))
+            };
+            let mut ratios = installed.ratios.iter();
+            let restart = ratios.rfind(|(at, _)| *at > from && is_restart(*at));
+            let doubt = restart.map(|(at, _)| {
+                let text = tr!(
+                    "It was replaced or reset at {}, and this changes the time before that. For \
+                     the present device alone, omit --from.",
+                    self.park.time(*at)
+                );
+                Doubt::mistake(DoubtCode::RatioJump, text)
+            });
+            self.raise_about(meter, from, doubt);
         }
 
         let kw = |watts: u32| shown::kwh(watts.into());

@@ -181,6 +181,8 @@ fn switch_name(option: &str) -> Option<String> {
         "secondary" => tr!("Multiply the values by the ratio"),
         "ignore-bands" => tr!("Leave out the time-of-use values"),
         "ignore-ratio" => tr!("Import despite the different ratio"),
+        "reading-day=1" => tr!("At the end of each month"),
+        "reading-day=28" => tr!("On the 28th of each month"),
         "signed" => tr!("Negative values are export"),
         "signed-export" => tr!("Positive values are export"),
         "nights=zero" => tr!("Missing solar values at night are zero"),

@@ -6,12 +6,14 @@
 use wattle_client::api::GatewayMeter;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::keys::SigningKey;
+use wattle_formats::metering::Amendment;
 use wattle_formats::registration::{MeterId, MeterKind, Ratio};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 use wattle_office::Records as _;
 use wattle_office::plan::DoubtKind;
 use wattle_office::plan::adoption::{self, Answers, LastRegister, Opening, Subject};
+use wattle_office::plan::meter_change::ratio_start;
 use wattle_office::plan::{DoubtCode, Refusal};
 use wattle_office::review::Reviewed;
 
@@ -157,6 +159,13 @@ fn with_last(last: LastRegister) -> Answers {
     answers
 }
 
+/// The same, for a device that has the ratio of the first one.
+fn with_ratio(last: LastRegister) -> Answers {
+    let mut answers = with_last(last);
+    answers.ratios.insert(MILL, ratio(40));
+    answers
+}
+
 #[test]
 fn new_machine_continues_the_register_and_ends_the_earlier_gateway_only() {
     let mut office = running();
@@ -228,6 +237,63 @@ fn replaced_device_bills_both_counts_at_their_own_ratios() {
 }
 
 #[test]
+fn device_without_a_serial_number_gets_its_stated_ratio_whatever_it_shows() {
+    let last = Device::first().shows(at("2026-11-30T13:00"));
+    // The second device happens to show just what the old one would have reached.
+    for (start_wh, key) in [
+        (370, FIRST_KEY),
+        (last.0, FIRST_KEY),
+        (last.0 + 1, SECOND_KEY),
+    ] {
+        let new = Device::new("2026-11-30T13:00", start_wh + 1, 80);
+        let mut office = running();
+        office.advance("2026-11-30T15:00");
+        let offers = [new.offer(key, "2026-11-30T15:00")];
+        let mut answers = with_last(LastRegister::Stated(last));
+        answers.ratios.insert(MILL, ratio(80));
+        let said = adopt(&mut office.clone(), &offers, &answers);
+        assert!(said.contains("kWh, which is not billed"), "{said}");
+
+        answers.start.insert(MILL, WattHours(new.start_wh));
+        adopt(&mut office, &offers, &answers);
+        assert_eq!(billed_kwh(office, new, key, "2026-11-30T15:00"), TRUE_KWH);
+    }
+}
+
+#[test]
+fn corrected_ratio_starts_with_the_present_device_and_is_questioned_before_it() {
+    let mut office = running();
+    office.advance("2026-12-02");
+    let interval = at("2026-12-01T12:00");
+    let last = Device::first().shows(interval);
+    office.submit(Action::ResetRegister {
+        meter: MILL,
+        interval,
+        last,
+        start: WattHours::ZERO,
+    });
+
+    let desk = office.desk();
+    let start = ratio_start(MILL, &desk.records().billing().unwrap(), desk.park());
+    assert_eq!(start, interval);
+    for (from, is_questioned) in [(start, false), (at("2026-11-01"), true)] {
+        let reviewed = desk.action(Action::AmendMeter(Box::new(Amendment {
+            meter: MILL,
+            from,
+            ratio: ratio(60),
+            rated_w: 200_000,
+            setup: Default::default(),
+            reason: "nameplate".to_owned(),
+        })));
+        let mut codes = reviewed.doubts().iter().map(|doubt| doubt.code);
+        assert_eq!(
+            codes.any(|code| code == DoubtCode::RatioJump),
+            is_questioned
+        );
+    }
+}
+
+#[test]
 fn counter_that_fell_back_is_reset_even_after_an_inexact_reset() {
     let last = Device::first().shows(at("2026-11-30T13:00"));
     let fallen = Device::new("2026-11-30T13:00", 1_500_000, 40);
@@ -250,9 +316,16 @@ fn counter_that_fell_back_is_reset_even_after_an_inexact_reset() {
         let offers = [fallen.offer(FIRST_KEY, "2026-11-30T13:00")];
         assert_eq!(
             asked(&office, &offers, &Answers::default()),
-            [Subject::Last]
+            [
+                Subject::Last,
+                Subject::Start,
+                Subject::Ratio(Some(ratio(40)))
+            ]
         );
-        let said = adopt(&mut office, &offers, &with_last(stated));
+        let mut answers = with_last(stated);
+        assert!(review(&office, &offers, &answers).is_err());
+        answers.ratios.insert(MILL, ratio(40));
+        let said = adopt(&mut office, &offers, &answers);
         assert_eq!(said.contains("that is 40.00 kWh"), lost_kwh > 0, "{said}");
         let billed = billed_kwh(office, fallen, FIRST_KEY, "2026-11-30T13:00");
         assert_eq!(billed, TRUE_KWH - lost_kwh);
@@ -271,12 +344,17 @@ fn stated_register_is_billed_or_refused_and_never_ignored() {
     let refusal = review(&office, &offers, &mistyped).unwrap_err();
     assert!(refusal.what.contains("cannot have counted"), "{refusal:?}");
 
-    let mut answers = with_last(LastRegister::Stated(last));
+    let mut answers = with_ratio(LastRegister::Stated(last));
     answers.start.insert(MILL, WattHours::ZERO);
     adopt(&mut office, &offers, &answers);
-    let another = with_last(LastRegister::Stated(WattHours(last.0 + 1)));
-    let refusal = review(&office, &offers, &another).unwrap_err();
-    assert!(refusal.what.contains("already recorded"), "{refusal:?}");
+
+    // No reading has followed yet, so another register takes the place of that one.
+    let mut corrected = office.clone();
+    let higher = LastRegister::Stated(WattHours(last.0 + 1_000));
+    answers.last.insert(MILL, higher);
+    adopt(&mut corrected, &offers, &answers);
+    let billed = billed_kwh(corrected, fallen, FIRST_KEY, "2026-11-30T15:00");
+    assert_eq!(billed, TRUE_KWH + 40);
     let billed = billed_kwh(office, fallen, FIRST_KEY, "2026-11-30T15:00");
     assert_eq!(billed, TRUE_KWH);
 }
@@ -288,7 +366,7 @@ fn loss_within_one_interval_is_estimated_by_the_minute() {
     let mut offer = Device::new("2026-11-30T12:00", 0, 40).offer(FIRST_KEY, "2026-11-30T12:00");
     offer.read_ms = offer.read_ms.plus_millis(6 * 60_000);
 
-    let said = adopt(&mut office, &[offer], &with_last(LastRegister::Unknown));
+    let said = adopt(&mut office, &[offer], &with_ratio(LastRegister::Unknown));
     assert!(said.contains("that is 4.00 kWh"), "{said}");
 }
 
@@ -297,7 +375,10 @@ fn offer_that_is_older_than_the_latest_reading_changes_no_register() {
     let office = running();
     let answers = with_last(LastRegister::Unknown);
     let known = [Device::first().offer(FIRST_KEY, "2026-11-01")];
-    assert_eq!(review(&office, &known, &answers).unwrap().actions(), []);
+    let unasked = review(&office, &known, &Answers::default());
+    assert_eq!(unasked.unwrap().actions(), []);
+    let refusal = review(&office, &known, &answers).unwrap_err();
+    assert!(refusal.what.contains("continues its"), "{refusal:?}");
 
     let mut other = [Device::new("2026-11-20", 0, 40).offer(SECOND_KEY, "2026-11-29")];
     other[0].is_replaced = true;
@@ -429,7 +510,10 @@ pub(crate) fn doubtful(code: DoubtCode, is_wrong: bool) -> Result<Reviewed, Refu
         "2026-11-30T14:00"
     };
     let first = Device::first();
-    let mut answers = with_last(LastRegister::Unknown);
+    let mut answers = match code {
+        DoubtCode::MeterRestart if is_wrong => with_ratio(LastRegister::Unknown),
+        _ => Answers::default(),
+    };
     answers.takeovers.insert(MILL);
 
     let (mut office, offer) = match code {

@@ -13,14 +13,12 @@ pub(crate) mod workbook;
 
 use std::sync::{LazyLock, Mutex};
 
-use wattle_client::api::Extent;
 use wattle_formats::edition::EDITIONS;
 use wattle_office::Fields;
 use wattle_office::billing_sheet::{Conversion, SheetAmounts};
 use wattle_office::entry::task;
 use wattle_office::review::review;
 use wattle_office::upload::Upload;
-use wattle_reports::checks::draft;
 use wattle_reports::comparison::Comparison;
 
 use super::office::{Office, at, uniform};
@@ -148,21 +146,10 @@ impl Office {
         continues
     }
 
-    pub(crate) fn compare(&mut self, uploaded: &Uploaded) -> Comparison {
-        let (_, reconciled) = self.oldest_draft();
+    pub(crate) fn compare(&self, uploaded: &Uploaded) -> Comparison {
         let desk = self.desk();
-        let draft = draft::review(
-            self.state(),
-            &self.state().clone().into_draft(),
-            Extent::default(),
-        );
         let amounts = uploaded.amounts.as_ref().unwrap();
-        amounts.compare(
-            (&draft, Some(&reconciled)),
-            &desk.customers,
-            desk.park(),
-            &desk.records(),
-        )
+        amounts.compare(&desk.proposal().0, &desk.customers, desk.park())
     }
 
     /// Each tenant's bill for a month, in the order of registration.

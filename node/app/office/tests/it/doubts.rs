@@ -122,7 +122,7 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
         UnstatedPrices => super::price_basis::contract_in(pick("shaanxi", "shanghai")),
         MisplacedEnergy => super::utility_bill::bands::with_deep_valley(is_wrong),
         RatioMissing | RowPayer | ColumnRole | RepeatedReference | AverageNotPriced
-        | OpeningAtZero => return None,
+        | OpeningAtZero | ReadingDay | HandoverUnread => return None,
         MeterRestart | GatewayActive | PartialOpening => {
             super::adoption::doubtful(code, is_wrong).unwrap()
         }
@@ -377,6 +377,8 @@ fn fact_case(code: DoubtCode, is_missing: bool) -> Vec<Doubt> {
     match code {
         RatioMissing => super::adoption::doubtful(code, is_missing)
             .map_or_else(|refusal| refusal.missing, |it| it.doubts().to_vec()),
+        ReadingDay => super::billing_sheet::reading_day::february_doubts(is_missing),
+        HandoverUnread => super::hand_read::issuing::handover_doubts(is_missing),
         RowPayer => missing_facts("水费", pick("", "面馆")),
         ColumnRole => missing_facts(pick("电力管理费", "水费"), "面馆"),
         RepeatedReference => {
@@ -416,6 +418,8 @@ fn input_is_refused_until_its_missing_fact_is_stated() {
         RepeatedReference,
         AverageNotPriced,
         OpeningAtZero,
+        ReadingDay,
+        HandoverUnread,
     ] {
         let kind = |is_missing| {
             let doubts = fact_case(code, is_missing);

@@ -39,7 +39,7 @@ fn park(profile: &str, gap: [&str; 2], today: &str) -> Office {
 }
 
 fn park_missing(misses: fn(u64) -> bool, profile: &str, gap: [&str; 2], today: &str) -> Office {
-    let mut office = Office::empty(at(START), 10);
+    let mut office = Office::empty(at(START), wattle_formats::edition::EDITIONS.newest());
     let day = r#""0:00"="0.30","8:00"="0.70","16:00"="1.20","22:00"="0.70""#;
     let prices = wattle_defaults::days::parse(&format!("[[days]]\nprices={{{day}}}")).unwrap();
     office.submit(Prices::CalendarTariff(TARIFF, prices).action(at(START)));
@@ -77,21 +77,17 @@ fn error(office: &Office, month: &str, end: &str) -> f64 {
 #[test]
 fn days_before_the_gateway_are_priced_within_half_a_percent_as_the_draft_says() {
     let mut office = park("", [START, "2026-11-24T10:00"], "2026-12-02");
-    assert!(error(&office, "2026-11", "2026-12-01") > 0.05);
-    let remarks = office.gap_profiles().1.concat();
+    assert!(error(&office, "2026-11", "2026-12-01") < 0.005);
+    assert_eq!(office.gap_profiles().due.len(), 1);
+    let drafted = billed(&office, "2026-11");
     let stops = office.approval_stops();
 
-    office.shape_gaps();
-    assert!(error(&office, "2026-11", "2026-12-01") < 0.005);
-    assert!(office.gap_profiles().0.due.is_empty());
+    office.share();
+    assert!(office.gap_profiles().due.is_empty());
     assert_eq!(office.approval_stops(), stops);
 
     office.close("2026-11");
-    let closed = billed(&office, "2026-11");
-    assert!(
-        remarks.contains(&format!("is {closed} CNY instead of")),
-        "{remarks}"
-    );
+    assert_eq!(billed(&office, "2026-11"), drafted);
     let desk = office.desk();
     let said = desk.bill(desk.id("factory"), "2026-11").remarks().concat();
     assert!(
@@ -104,7 +100,7 @@ fn days_before_the_gateway_are_priced_within_half_a_percent_as_the_draft_says() 
 fn hourly_registers_and_a_bad_link_give_the_shape_too() {
     for misses in [|quarter| quarter % 4 != 3, |quarter| quarter % 5 == 1] {
         let mut office = park_missing(misses, "", [START, "2026-11-24T10:00"], "2026-12-02");
-        office.shape_gaps();
+        office.share();
         let error = error(&office, "2026-11", "2026-12-01");
         assert!(error < 0.005, "{error}");
     }
@@ -114,15 +110,10 @@ fn hourly_registers_and_a_bad_link_give_the_shape_too() {
 fn outage_across_the_months_end_is_divided_by_the_measured_days() {
     // November ends with a weekend and a Monday.
     let mut office = park("", ["2026-11-28", "2026-12-03"], "2027-01-02");
-    let flat = error(&office, "2026-11", "2026-12-01");
-    office.shape_gaps();
-    assert!(
-        flat > 0.02 && error(&office, "2026-11", "2026-12-01") < 0.005,
-        "{flat}"
-    );
+    assert!(error(&office, "2026-11", "2026-12-01") < 0.005);
 
     office.close("2026-11");
-    office.shape_gaps();
+    office.share();
     assert!(error(&office, "2026-12", "2027-01-01") < 0.005);
 }
 
@@ -132,17 +123,57 @@ fn typed_profile_stays_and_a_gap_with_earlier_days_needs_none() {
         park("night-shift", [START, "2026-11-24"], "2026-12-02"),
         park("", ["2026-11-16", "2026-11-19"], "2026-12-02"),
     ] {
-        assert_eq!(office.gap_profiles().1, [""; 0]);
+        let profiles = office.gap_profiles();
+        assert!(profiles.due.is_empty() && profiles.guesses.is_empty());
     }
 }
 
 #[test]
 fn too_few_measured_days_are_called_a_guess() {
     let office = park("", [START, "2026-11-30"], "2026-12-02");
-    let (profiles, remarks) = office.gap_profiles();
+    let profiles = office.gap_profiles();
+    let remarks = profiles.guesses;
     assert!(profiles.due.is_empty());
     assert!(
         remarks[0].contains("of the energy") && remarks[0].contains("a guess"),
         "{remarks:?}"
     );
+}
+
+#[test]
+fn running_month_is_drafted_with_the_shape_of_its_measured_days() {
+    let office = park("", [START, "2026-11-17T10:00"], "2026-11-26T01:00");
+    let error = error(&office, "2026-11", "2026-11-26");
+    assert!(error < 0.005, "{error}");
+}
+
+#[test]
+fn bill_states_how_much_of_its_energy_has_guessed_hours() {
+    let remark = |misses, gap| {
+        let mut office = park_missing(misses, "", gap, "2026-12-02");
+        office.use_browser();
+        office.share();
+        let approval = office.desk().approval("2026-11");
+        assert!(approval.actions().iter().all(|it| office.permits(it)));
+        office.close("2026-11");
+
+        let desk = office.desk();
+        let remarks = desk.bill(desk.id("factory"), "2026-11").remarks();
+        remarks.into_iter().find(|text| text.contains("The split"))
+    };
+    let hourly: fn(u64) -> bool = |quarter| quarter % 4 != 3;
+    assert_eq!(remark(hourly, [START, START]), None);
+    assert_eq!(
+        remark(|_| false, ["2026-11-16T01:00", "2026-11-16T04:00"]),
+        None
+    );
+
+    let wh = |first, end| {
+        (at(first).0..at(end).0)
+            .map(|it| used_wh(DeliveryInterval(it)))
+            .sum::<i64>()
+    };
+    let share = 100.0 * wh("2026-11-16", "2026-11-19") as f64 / wh(START, "2026-12-01") as f64;
+    let said = remark(hourly, ["2026-11-16", "2026-11-19"]).unwrap();
+    assert!(said.contains(&format!("or {share:.0}% of")), "{said}");
 }

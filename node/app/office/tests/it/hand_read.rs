@@ -1,6 +1,7 @@
 //! A hand-read tenant pays (this reading − last reading) × ratio × price, as on a spreadsheet.
 
 mod cases;
+pub(crate) mod issuing;
 mod losses;
 mod plant;
 

@@ -5,6 +5,7 @@
 
 mod founding;
 mod month_end;
+mod view;
 
 use std::cell::OnceCell;
 use std::sync::{LazyLock, Mutex};
@@ -37,7 +38,8 @@ use wattle_office::plan::{
     DoubtCode, Plan, Refusal, approval, derive, note, shared_energy, tenants,
 };
 use wattle_office::records::{
-    ChangeLog, LedgerRecords, LogInputs, Notices, reconcile_drafts, registry_of, status_of,
+    ChangeLog, LedgerRecords, LogInputs, Notices, ParkBooks, Proposal, Rehearsed, reconcile_drafts,
+    registry_of, status_of,
 };
 use wattle_office::review::Confirmed;
 use wattle_office::review::{Reviewed, review};
@@ -171,6 +173,13 @@ impl Office {
 
     pub(crate) fn advance(&mut self, time: &str) {
         self.driver.skip_to(at(time).start());
+    }
+
+    /// The same without an outage, so that all of the time counts as running time.
+    pub(crate) fn run_until(&mut self, time: &str) {
+        while self.driver.now < at(time).start() {
+            self.driver.jump_to(self.driver.now.plus_millis(3_600_000));
+        }
     }
 
     /// Signs an action as its office, and returns its entry.
@@ -335,17 +344,37 @@ impl Office {
         self.sign_share().0
     }
 
+    /// Signs what an approval signs first, after which the ledger must bill what was proposed.
     fn sign_share(&mut self) -> (usize, Vec<String>) {
-        let (month, reconciled) = self.oldest_draft();
-        let drafted = Rehearsal::new(self.driver.ledger.clone()).draft_through(month.month);
-        let draft = &draft::review(self.state(), &drafted, Extent::default()).months[0];
-        let (reviewed, measured) = self.at_counter(|park, records| {
-            let derived = Vec::from_iter(shared_energy::outdated(draft, &reconciled, park));
-            let reviewed = review(derive::plan(&derived), park, records).unwrap();
-            (reviewed, shared_energy::measure(draft, &reconciled, park))
-        });
+        let desk = self.desk();
+        let (proposed, reconciled) = desk.proposal();
+        let (park, records) = (desk.park(), desk.records());
+        let due = approval::due(&proposed, reconciled.first(), park, &records);
+        let reviewed =
+            self.at_counter(|park, records| review(derive::plan(&due), park, records).unwrap());
         assert_eq!(reviewed.doubts(), []);
+        let oldest = &proposed.months[0];
+        let measured = shared_energy::measure(oldest, &reconciled[0], park);
+        let own = |id| {
+            month_end::drafts(
+                &desk.customers,
+                oldest.status.month,
+                &proposed.of_participant(id),
+                park,
+            )
+        };
+        let tenants = Vec::from_iter(desk.customers.iter().flat_map(|it| own(it.id)));
+
         self.sign_alone(&reviewed);
+        let signed = self.state().clone().into_draft_through(oldest.status.month);
+        let billed = &signed.months.last().unwrap().bills;
+        assert!(
+            billed.values().eq(oldest.bills.iter().map(|it| &it.bill)),
+            "{billed:?}"
+        );
+        for bill in tenants {
+            assert_eq!(bill.total, i128::from(billed[&bill.participant].total.0));
+        }
         (
             reviewed.actions().len(),
             measured.map(|it| it.1).unwrap_or_default(),
@@ -361,7 +390,7 @@ impl Office {
             reconciliation: None,
             edition: 8,
         };
-        let unsigned = approval::Unsigned::new(&[], &[]);
+        let unsigned = approval::Unsigned::default();
         let all = self.at_counter(|park, _| approval::problems(draft, review, unsigned, park));
         Vec::from_iter(
             all.into_iter()
@@ -440,6 +469,7 @@ impl Office {
 
     /// Approves a month, and waits until it is closed.
     pub(crate) fn close(&mut self, name: &str) {
+        self.sign_share();
         self.sign(&self.desk().approval(name));
         self.driver
             .skip_to(self.driver.now.plus_millis(73 * 3_600_000));
@@ -525,276 +555,4 @@ pub(crate) fn plan_with_answers(
 pub(crate) fn accepted(mut form: CheckedForm) -> Reviewed {
     form.take_reviewed()
         .unwrap_or_else(|| panic!("{:?}", form.form.review))
-}
-
-impl OfficeView<'_> {
-    pub(crate) fn park(&self) -> Park<'_> {
-        Park {
-            genesis: self.office.driver.ledger.genesis(),
-            registry: &self.registry,
-            now: DeliveryInterval::containing(self.office.driver.now),
-        }
-    }
-
-    pub(crate) fn records(&self) -> LedgerRecords<'_> {
-        let mut records =
-            LedgerRecords::new(&self.office.driver.ledger, self.park(), LogInputs::none());
-        (records.log.closed, records.log.customers) = (&self.closed, &self.customers);
-
-        records.log.archive = Some(self);
-        records
-    }
-
-    /// The same with the drafts, which a node calculates only for some pages.
-    pub(crate) fn records_with_drafts(&self) -> LedgerRecords<'_> {
-        let mut records = self.records();
-        let state = self.office.driver.ledger.state();
-        records.log.drafts = &self
-            .draft
-            .get_or_init(|| draft::review(state, &state.clone().into_draft(), Extent::default()))
-            .months;
-        records
-    }
-
-    /// A plan's doubts, or else the missing facts for which it is refused.
-    pub(crate) fn doubts(&self, plan: Plan) -> Vec<Doubt> {
-        let reviewed = review(plan, self.park(), &self.records());
-        reviewed.map_or_else(|refusal| refusal.missing, |it| it.doubts().to_vec())
-    }
-
-    pub(crate) fn review(&self, plan: Plan) -> Reviewed {
-        review(plan, self.park(), &self.records()).unwrap()
-    }
-
-    pub(crate) fn action(&self, action: Action) -> Reviewed {
-        self.review(Plan::of([action]))
-    }
-
-    pub(crate) fn form(&self, query: &str) -> CheckedForm {
-        task::check(&submitted(query), self.park(), &mut self.records()).unwrap()
-    }
-
-    pub(crate) fn list(&self, file: &str, query: &str) -> CheckedForm {
-        let list = Parsed::of(
-            Kind::Tenants,
-            format!("\n{file}").as_bytes(),
-            UTC_OFFSET_MINUTES,
-            None,
-        );
-        assert!(list.stop.is_none(), "{:?}", list.stop);
-        let more = Fields::decode(query.as_bytes());
-        let fields = more.prefixed("").fold(
-            task::list_fields(&list.rows, self.park()),
-            |all, (name, it)| all.with(name, it),
-        );
-        task::check(&fields, self.park(), &mut self.records()).unwrap()
-    }
-
-    /// The current tenant list as a file.
-    pub(crate) fn download(&self) -> String {
-        let sheet = tenants::current(self.park(), &self.records(), &self.customers);
-        let mut file = Vec::new();
-        sheet.write_csv(&mut file).unwrap();
-        String::from_utf8(file).unwrap()
-    }
-
-    /// Asserts that importing a list plans nothing, and returns its remarks.
-    pub(crate) fn assert_unchanged_by(&self, file: &str, query: &str) -> Vec<String> {
-        match self.list(file, query).form.review.unwrap() {
-            Ok(review) => {
-                assert!(review.actions.is_empty(), "{file}\n{:?}", review.facts);
-                review.notes
-            }
-            Err(text) => {
-                assert_eq!(text, "There is nothing new to record.", "{file}");
-                Vec::new()
-            }
-        }
-    }
-
-    /// The notes that the recorded corrections would still need, as `wattle correct check` finds.
-    pub(crate) fn unsettled(&self) -> Vec<Note> {
-        let all = Vec::from_iter(self.notes.iter().map(|it| &it.1));
-        let standing = note::standing(all.iter().copied());
-        let hashes = in_force(&standing, &all, self.registry.uncited_corrections());
-        let earlier = EarlierCorrections::of(hashes, &mut |hash| self.inputs(hash));
-        let lines = self.records().billing().unwrap().bill_lines;
-        let mut pricing = Pricing::new(earlier.corrections, self.closed.clone(), lines).of_all();
-        let ledger = self.recalculate(&mut pricing).unwrap().unwrap();
-        pricing.notes(ledger.state(), &standing, ("", Hash::ZERO))
-    }
-
-    /// A closed month's reconciliation.
-    pub(crate) fn reconciled(&self, name: &str) -> Reconciliation {
-        let state = self.office.driver.ledger.state();
-        reconciliation::closed(&self.books, state, |it| it == month(name)).remove(0)
-    }
-
-    pub(crate) fn id(&self, name: &str) -> ParticipantId {
-        self.customers.iter().find(|it| it.name == name).unwrap().id
-    }
-
-    pub(crate) fn notes(&self) -> impl Iterator<Item = &Note> {
-        self.notes.iter().map(|it| &it.1)
-    }
-
-    pub(crate) fn task(&self, query: &str) -> Reviewed {
-        accepted(self.form(query))
-    }
-
-    pub(crate) fn payment(&self, query: &str) -> Reviewed {
-        accepted(self.payment_form(query))
-    }
-
-    pub(crate) fn payment_form(&self, query: &str) -> CheckedForm {
-        entry::payment::check(
-            &self.customers,
-            &submitted(query),
-            self.park(),
-            &mut self.records(),
-        )
-    }
-
-    pub(crate) fn utility_bill(&self, name: &str, query: &str) -> Reviewed {
-        accepted(self.utility_bill_form(name, query))
-    }
-
-    pub(crate) fn utility_bill_form(&self, name: &str, query: &str) -> CheckedForm {
-        self.utility_bill_page(name, &submitted(query).with("reference", name))
-    }
-
-    pub(crate) fn utility_bill_page(&self, name: &str, fields: &Fields) -> CheckedForm {
-        let status = status_of(self.office.driver.ledger.state(), None, Extent::default());
-        let month = Month::select(Some(month(name)), &status, &self.closed, self.park());
-        let records = &mut self.records_with_drafts();
-        entry::utility_bill::check(month, &status, fields, self.park(), records)
-    }
-
-    /// A reading sheet with the registers of the main meter, the mill and the shop, in kWh.
-    pub(crate) fn sheet(&self, date: &str, registers: [u32; 3]) -> Reviewed {
-        let rows = ["MAIN", "MILL", "SHOP"].into_iter().zip(registers);
-        let rows = rows.map(|(asset, register)| format!("{asset},{date} 00:00,{register}\n"));
-        let file = format!(
-            "表号,抄表时间,本期示数(kWh)\n{}",
-            Vec::from_iter(rows).concat()
-        );
-        self.review(uploaded(&file, self.park(), &mut self.records()))
-    }
-
-    /// The records of a correction, and its review.
-    pub(crate) fn correction(&self, correction: &Correction) -> (Vec<Action>, Reviewed) {
-        let calculated = self
-            .records()
-            .correction(correction, "typo")
-            .unwrap()
-            .unwrap();
-        let records = Record::of_correction(&calculated.evidence)
-            .into_iter()
-            .chain(calculated.marker);
-        (records.collect(), self.review(calculated.plan))
-    }
-
-    pub(crate) fn approval(&self, name: &str) -> Reviewed {
-        self.review(self.plan_approval(name).0)
-    }
-
-    /// Everything that a month's approval would override.
-    pub(crate) fn warnings(&self, name: &str) -> Vec<approval::Warning> {
-        self.plan_approval(name).1
-    }
-
-    pub(crate) fn plan_approval(&self, name: &str) -> (Plan, Vec<approval::Warning>) {
-        let state = self.office.driver.ledger.state();
-        let drafts = state.clone().into_draft().months;
-        let reconciled = reconcile_drafts(&self.books, (state, self.park()), &drafts);
-        let considered = approval::Review {
-            reconciliation: reconciled.iter().find(|it| it.month == month(name)),
-            edition: EDITIONS.newest(),
-        };
-        let draft = self.records_with_drafts().draft(month(name)).unwrap();
-        let derived = derive::due(self.park(), &self.records());
-        let requests = self.office.waiting.iter().cloned();
-        let requests =
-            Vec::from_iter(requests.map(|it| WaitingRequest::new(1, key(9).public(), it)));
-        let unsigned = approval::Unsigned::new(&requests, &derived);
-        let warnings = approval::problems(&draft, considered, unsigned, self.park());
-        let plan = approval::approve(&draft, considered, &warnings, self.park());
-        (plan.unwrap(), warnings)
-    }
-
-    /// A closed bill, as it is reproduced from the log.
-    pub(crate) fn bill(&self, id: ParticipantId, name: &str) -> Bill {
-        let customer = self.customers.iter().find(|it| it.id == id).unwrap();
-        let invoice = customer
-            .invoices
-            .invoices
-            .iter()
-            .find(|it| it.month == month(name))
-            .unwrap();
-        let park = (self.park().genesis.body(), &self.registry);
-        Bill::new(park, customer, (invoice.clone(), None), None).unwrap()
-    }
-
-    /// A tenant's closing statement, with its draft bills.
-    pub(crate) fn closing_statement(&self, name: &str) -> (Document, Vec<Bill>) {
-        let park = self.park();
-        let customer = self.customers.iter().find(|it| it.name == name).unwrap();
-        let draft = draft::review(
-            self.office.state(),
-            &self.office.state().clone().into_draft(),
-            Extent::default(),
-        )
-        .of_participant(customer.id);
-        let months = draft.months.iter().map(|month| month.status.month);
-        let own = std::slice::from_ref(customer);
-        let mut bills =
-            Vec::from_iter(months.flat_map(|month| month_end::drafts(own, month, &draft, park)));
-
-        let measured = Notices::of(self.office.ledger(), park)
-            .unwrap()
-            .shared_energy;
-        let closing = Closing::new(&draft, customer.id, park.registry, park.offset()).unwrap();
-        let closing = closing.sharing(&mut bills, measured, park.registry);
-        (closing.document(&bills), bills)
-    }
-
-    /// A month's draft, or its closed bill with its notes.
-    pub(crate) fn billed(&self, id: ParticipantId, name: &str) -> String {
-        let total = match self.records_with_drafts().draft(month(name)) {
-            Some(draft) => {
-                let own = draft.bills.iter().filter(|it| it.bill.participant == id);
-                own.map(|it| i128::from(it.bill.total.0)).sum()
-            }
-            None => {
-                let entries = self.records().customer(id).unwrap().entries.into_iter();
-                entries
-                    .filter(|it| it.month == Some(month(name)))
-                    .map(|it| it.amount)
-                    .sum()
-            }
-        };
-        shown::yuan(total)
-    }
-}
-
-impl Archive for OfficeView<'_> {
-    fn posted_notes(&self) -> Option<Vec<(Option<u64>, Note)>> {
-        Some(self.notes.clone())
-    }
-
-    fn own_tariffs(&self) -> Option<Vec<RegisteredTariff>> {
-        Some(self.office.changes.own_tariffs())
-    }
-
-    fn inputs(&self, evidence: Hash) -> Option<Vec<u8>> {
-        Record::correction(&self.office.records, evidence)
-    }
-
-    fn recalculate(&self, pricing: &mut Pricing) -> Option<Result<Ledger, Refusal>> {
-        let added = pricing.months().into_iter().try_for_each(|month| {
-            let (_, locked) = self.office.locks.iter().rfind(|it| it.0 == month).unwrap();
-            pricing.add_month(month, locked.clone())
-        });
-        Some(added.map(|()| self.office.driver.ledger.clone()))
-    }
 }

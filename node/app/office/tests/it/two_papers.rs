@@ -107,9 +107,10 @@ fn enter_events(truth: &Truth, clerk: &mut Clerk<'_>) {
     }
 }
 
-fn drafted(office: &mut Office) -> BTreeMap<ParticipantId, Money> {
-    let (draft, _) = office.oldest_draft();
-    draft.bills.iter().map(|(id, it)| (*id, it.total)).collect()
+fn drafted(office: &Office) -> BTreeMap<ParticipantId, Money> {
+    let (draft, _) = office.desk().proposal();
+    let bills = draft.months[0].bills.iter().map(|it| &it.bill);
+    bills.map(|it| (it.participant, it.total)).collect()
 }
 
 /// Whether the office chooses a new rule that shares losses, although nothing measures them.
@@ -134,14 +135,14 @@ fn enter_utility_bill(clerk: &mut Clerk<'_>, truth: &Truth, index: usize, place:
     );
 
     let reviewed = accepted(form);
-    let mut previewed = drafted(&mut clerk.office);
+    let mut previewed = drafted(&clerk.office);
     let changes = reviewed.effect().bills.iter();
     let changes = changes.filter(|it| it.month == month(&truth.story.month(index)));
     previewed.extend(changes.map(|it| (it.participant, it.new)));
 
     clerk.office.sign_alone(&reviewed);
     clerk.office.sign_requests(reviewed.actions());
-    assert_eq!(drafted(&mut clerk.office), previewed, "{place}");
+    assert_eq!(drafted(&clerk.office), previewed, "{place}");
 }
 
 /// Whether the utility's average price truly moves by over a fifth. It can if a basic charge ends

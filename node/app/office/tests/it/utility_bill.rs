@@ -147,7 +147,7 @@ fn demand_charge_is_refused_while_no_tenant_has_a_kva() {
 }
 
 #[test]
-fn preview_says_that_it_omits_shared_energy_and_states_no_result() {
+fn preview_includes_the_shared_energy() {
     let rows = |choice: &str| {
         let query = format!("{LINES}&purchases=7726.50&bill_at=on&{choice}");
         let office = park("");
@@ -156,11 +156,11 @@ fn preview_says_that_it_omits_shared_energy_and_states_no_result() {
         format!("{:?}", effect.rows())
     };
     let [plain, sharing] = ["", "losses=on"].map(rows);
-    let said = |text: &str| {
-        ["before shared energy is calculated", "151.50"].map(|words| text.contains(words))
-    };
-    assert_eq!(said(&plain), [false, true], "{plain}");
-    assert_eq!(said(&sharing), [true, false], "{sharing}");
+    assert!(plain.contains("151.50"), "{plain}");
+    // With the losses, the two bills add up to the utility's 7,726.50.
+    for amount in ["→ 6,426.00", "→ 1,300.50", "→ 0.00"] {
+        assert!(sharing.contains(amount), "{sharing}");
+    }
 }
 
 #[test]

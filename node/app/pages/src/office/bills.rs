@@ -7,10 +7,12 @@ use wattle_office::Fields;
 use wattle_office::bills::{BillList, BillRow};
 use wattle_office::plan::Refusal;
 use wattle_office::records::Notices;
+use wattle_office::review::Confirmed;
 use wattle_reports::account::Customer;
 use wattle_words::shown;
 
 use super::{amount, facts, listing, message, name, page, sentence};
+use crate::doubts::{self, Checkbox};
 use crate::frame::Content;
 use crate::ui::{self, Icon, Tone};
 
@@ -83,14 +85,22 @@ pub fn notices(notices: Result<&Notices, &Refusal>, customers: &[Customer]) -> C
             .iter()
             .filter_map(|it| Some((it.name.clone(), sentence(notices.withheld.get(&it.id)?))));
         let withheld = Vec::from_iter(withheld);
+        let is_doubtful = !Confirmed::of(&notices.doubts).is_empty();
+        let print = html! { (ui::icon(Icon::Print)) (tr!("Print all")) };
 
         html! { section #notices {
             div.card-head {
                 h2 { (tr!("{n} notice for {0}" | "{n} notices for {0}" % count, notices.month)) }
-                @if count > 0 { a.button data-print href=(address("notices.html", notices.month)) {
-                    (ui::icon(Icon::Print)) (tr!("Print all"))
-                } }
+                @if count > 0 && !is_doubtful {
+                    a.button data-print href=(address("notices.html", notices.month)) { (print) }
+                }
             }
+            @if count > 0 { (doubts::list(&notices.doubts)) }
+            @if count > 0 && is_doubtful { form.form action="/office/bills/download" {
+                (super::hidden(&Fields::default().with("month", notices.month).with("file", "notices.html")))
+                (doubts::confirmation("confirmed", &notices.doubts, Checkbox::Required))
+                div { button { (print) } }
+            } }
             @if !withheld.is_empty() {
                 h3 { (tr!("These bills can still change")) }
                 (facts(&withheld))
@@ -102,6 +112,7 @@ pub fn notices(notices: Result<&Notices, &Refusal>, customers: &[Customer]) -> C
         (ui::heading(&title, &subtitle, html! {}))
         @match notices {
             Ok(notices) => (list(notices)),
+            Err(refusal) if !refusal.missing.is_empty() => (doubts::list(&refusal.missing)),
             Err(refusal) => (message(Tone::Neutral, &refusal.page_text())),
         }
     };

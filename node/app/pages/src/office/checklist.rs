@@ -117,7 +117,7 @@ impl Checklist<'_> {
                 } } }
                 div {
                     @if let Some(draft) = self.draft() {
-                        @let unsigned = Unsigned::default().signable(true);
+                        @let unsigned = Unsigned::default();
                         @let all = approval::problems(draft, review, unsigned, park);
                         (warnings::card(draft, reconciled, &all, park))
                     }

@@ -11,6 +11,7 @@ use wattle_office::bills::{BillList, fingerprint};
 use wattle_office::plan::DoubtKind;
 use wattle_office::plan::approval::{self, Review, Unsigned, Warning};
 use wattle_office::plan::derive::{self, Derived};
+use wattle_office::plan::gap_profile::GapProfiles;
 use wattle_office::plan::{Doubt, DoubtCode, pass_on, shared_energy};
 use wattle_office::review::{Confirmed, unconfirmed};
 use wattle_office::{Fields, Park};
@@ -76,7 +77,9 @@ pub fn render(
         return super::page(title, body);
     };
     let problems = approval::problems(draft, review, unsigned, park);
-    let derived = unsigned.derived_for(draft, review, park);
+    let derived = unsigned.derived_for(month);
+    let guesses = GapProfiles::of(std::slice::from_ref(draft), &[], park, records).guesses;
+    let is_outdated = is_as_reviewed(draft, fields) == Some(false);
     let list = BillList::of(month, customers, Some(draft)).for_office(customers, park);
     let mut lines = draft.bills.iter().flat_map(|drafted| &drafted.bill.lines);
     let has_fees = lines.any(|line| line.kind == LineKind::Fee);
@@ -87,7 +90,7 @@ pub fn render(
     let has_warnings = warnings::count(draft) > 0 || problems.iter().any(Warning::is_about_inputs);
     let body = html! {
         (ui::heading(&title, &stage(&draft.status, park.offset()), html! {}))
-        (saved(fields))
+        @if !is_outdated { (saved(fields)) }
         @if let Some(text) = customers.first().and_then(Customer::payee_warning) {
             a data-payee href={ (super::settings::address("payee")) "&month=" (month) } {
                 (message(Tone::Warn, &text))
@@ -96,10 +99,10 @@ pub fn render(
         @for text in review.reconciliation.iter().flat_map(|it| pass_on::findings(it, park)) {
             div data-finding { (message(Tone::Warn, &text)) }
         }
-        @for text in unsigned.remarks() {
+        @for text in &guesses {
             div data-remark { (message(Tone::Neutral, &super::sentence(text))) }
         }
-        (waiting::watch(unsigned.request_count()))
+        (waiting::watch(unsigned.requests.len()))
         @if has_warnings { (checks) }
         section #approval {
             @if let Some(month) = review.reconciliation { (reconciliation::verdict(month, park)) }
@@ -109,11 +112,7 @@ pub fn render(
                 " " a href=(sheet::HERE) { (sheet::upload_label()) }
             } } }
             (facts(&resale))
-            @if unsigned.is_signable() && !derived.is_empty() {
-                (update(&derived, month, records, park))
-            } @else {
-                (decision(draft, review, problems, fields, records, park))
-            }
+            (decision(draft, review, problems, &derived, fields, records, park))
         }
         (bills::table(&list, &fields.clone().with("step", ""), true))
         (bills::totals(&list))
@@ -199,33 +198,26 @@ fn sharing(draft: &DraftMonth, month: &Reconciliation, park: Park<'_>) -> Markup
     } }
 }
 
-/// Signs what follows from the month's inputs, so that the drafts show what would be approved.
-fn update(derived: &[Derived], month: LocalMonth, records: &dyn Records, park: Park<'_>) -> Markup {
-    let plan = derive::plan(derived);
-    let then = format!("/office/draft?month={month}&saved=1");
-    html! { div data-derived {
-        p.soft { (tr!("Update the drafts first. You can approve them afterwards.")) }
-        @match wattle_office::review::review(plan, park, records) {
-            Ok(reviewed) => (Sign::of(&reviewed, tr!("Update the drafts"), &then).form()),
-            Err(refusal) => (sign::problem(&sentence(&refusal.page_text()))),
-        }
-    } }
+/// Whether the bills are those that the user has reviewed, if the user has.
+fn is_as_reviewed(draft: &DraftMonth, fields: &Fields) -> Option<bool> {
+    Some(fields.get("reviewed")? == fingerprint(draft).to_string())
 }
 
+/// The approval, which first signs the `derived` actions, or its withdrawal.
 fn decision(
     draft: &DraftMonth,
     review: Review<'_>,
     mut overridden: Vec<Warning>,
+    derived: &[Derived],
     fields: &Fields,
     records: &dyn Records,
     park: Park<'_>,
 ) -> Markup {
     let month = draft.status.month;
-    let current = fingerprint(draft).to_string();
-    let is_same = fields.get("reviewed").map(|it| it == current);
+    let is_same = is_as_reviewed(draft, fields);
     let reviewed = Fields::default()
         .with("month", month)
-        .with("reviewed", current);
+        .with("reviewed", fingerprint(draft));
     let planned = approval::approve(draft, review, &overridden, park).unwrap_or_default();
     for warning in &mut overridden {
         warning.reason = fields
@@ -233,8 +225,12 @@ fn decision(
             .unwrap_or(&warning.reason)
             .to_owned();
     }
-    let plan = approval::approve(draft, review, &overridden, park)
-        .and_then(|plan| wattle_office::review::review(plan, park, records));
+    let plan = approval::approve(draft, review, &overridden, park).and_then(|mut plan| {
+        let first = derive::plan(derived);
+        plan.actions.splice(..0, first.actions);
+        plan.answered = first.answered;
+        wattle_office::review::review(plan, park, records)
+    });
     let count = warnings::count(draft);
     let checked = fields
         .prefixed("checked:")
@@ -284,7 +280,9 @@ fn decision(
                     (sign::status())
                 } }
             },
-            MonthState::Locked if draft.status.approved => (withdrawal(month)),
+            MonthState::Locked if draft.status.approved => {
+                div data-withdrawal[is_same == Some(false)] { (withdrawal(month)) }
+            },
             _ => {}
         }
     }

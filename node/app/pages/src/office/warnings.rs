@@ -69,6 +69,7 @@ fn item(flag: &Flag, draft: &DraftMonth, park: Park<'_>) -> Markup {
         FlagKind::Gap { meter, .. }
         | FlagKind::OtherGaps { meter, .. }
         | FlagKind::MissingRead { meter, .. }
+        | FlagKind::HandoverUnread { meter, .. }
         | FlagKind::NightGeneration { meter, .. } => Some(meter),
         _ => None,
     };
@@ -106,7 +107,7 @@ fn link(flag: FlagKind, month: LocalMonth, park: Park<'_>) -> Option<(String, St
             "/office/readings".to_owned(),
             tr!("Upload corrected readings"),
         ),
-        FlagKind::MissingRead { meter, due } => {
+        FlagKind::MissingRead { meter, due } | FlagKind::HandoverUnread { meter, due, .. } => {
             (meters::address(meter, due, park), tr!("Enter a reading"))
         }
         FlagKind::DemandEstimated { point } => (

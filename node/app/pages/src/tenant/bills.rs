@@ -173,6 +173,9 @@ fn summary(page: &Bills<'_>, bill: &Bill, status: Status) -> Markup {
     html! { section id="total" {
         div.card-head { h2 { (tr!("Bill total")) } (status_badge(status)) }
         (amount(bill.total))
+        @if let Some(text) = bill.approval_warning() {
+            (crate::ui::notice(crate::ui::Tone::Warn, html! { p { (text) } }))
+        }
         @if let Status::Due(unpaid, _) | Status::Overdue(unpaid, _) = status {
             @let asked = bill.amount_to_pay().max(unpaid);
             @if asked > unpaid {

@@ -59,6 +59,11 @@ pub fn describe(flag: FlagKind, offset: i16) -> String {
         FlagKind::MissingRead { meter, due } => {
             tr!("meter {0} has no closing reading for {1}", meter, time(due))
         }
+        FlagKind::HandoverUnread { meter, due, .. } => tr!(
+            "sub-meter {0} has no reading for {1}, when the tenant of its parent meter changed",
+            meter,
+            time(due)
+        ),
         FlagKind::DemandEstimated { point } => tr!(
             "the maximum demand of point {} is estimated and may be too low",
             point.0
@@ -125,6 +130,15 @@ pub fn remedy(flag: FlagKind, status: &UnclosedMonth, offset: i16) -> String {
             "wattle metering read --meter {meter} --at {} --register ENERGY",
             time(due)
         ),
+        FlagKind::HandoverUnread {
+            meter,
+            due,
+            register,
+        } => format!(
+            "wattle metering read --meter {meter} --at {} --register {}",
+            time(due),
+            register.map_or("ENERGY".to_owned(), |it| shown::fixed(it.0, 3) + "kWh")
+        ),
         FlagKind::DemandEstimated { point } => format!(
             "wattle metering demand --point {} --month {month} --power POWER --reason TEXT",
             point.0
@@ -133,10 +147,9 @@ pub fn remedy(flag: FlagKind, status: &UnclosedMonth, offset: i16) -> String {
             format!("wattle correct readings FILE --meter {meter} --reason TEXT")
         }
         FlagKind::Held { .. } => "wattle correct readings FILE --meter ID --reason TEXT".to_owned(),
-        FlagKind::Losses { .. } => format!(
-            "wattle metering amend --meter ID --ratio RATIO --from {} --reason TEXT",
-            time(status.first)
-        ),
+        FlagKind::Losses { .. } => {
+            "wattle metering amend --meter ID --ratio RATIO --reason TEXT".to_owned()
+        }
         FlagKind::PriceJump { price, from, .. } => {
             let command = match price {
                 PriceName::Tariff(id) => &format!("tariff set {} --days FILE", id.0),
@@ -177,11 +190,7 @@ pub fn stage(status: &UnclosedMonth, offset: i16) -> String {
             "{} can be approved once the previous month has closed",
             month
         ),
-        MonthState::Open => tr!(
-            "{0} awaits approval, and otherwise closes around {1}",
-            month,
-            closes
-        ),
+        MonthState::Open => tr!("{} awaits approval", month),
         MonthState::Locked if status.approved => {
             tr!("{0} is approved and closes at {1}", month, closes)
         }

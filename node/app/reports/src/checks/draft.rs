@@ -1,6 +1,7 @@
 //! Drafts the unclosed months of a ledger state and checks their inputs. A node and an export
 //! with the same state give the same result.
 
+mod handovers;
 mod meters;
 mod prices;
 
@@ -141,6 +142,7 @@ fn review_month(state: &State, draft: &MonthDraft) -> Option<DraftMonth> {
         losses: by_main_meter.and_then(|it| it.energy.losses),
         average_price: state.average_price(status.first),
         flags: Vec::new(),
+        share: None,
         status,
     };
     if let Some(own) = &own {
@@ -154,6 +156,7 @@ fn review_month(state: &State, draft: &MonthDraft) -> Option<DraftMonth> {
             kind,
         }));
         month.flags.extend(meters::flags(state, draft, own));
+        handovers::flag(state, draft, &mut month.flags);
     }
     Some(month)
 }
@@ -188,6 +191,7 @@ fn bills(state: &State, draft: &MonthDraft) -> Vec<DraftBill> {
                         MeterRestart::new(row.meter, at, (it.last, it.start), before)
                     })
             });
+            details.guessed = meters::guessed(state, &draft.gaps, &meters);
             details.split_meters(&restarts.collect::<Vec<_>>());
             details.add_replaced_bands(|meter, at| state.billing_reads(meter, (at, at)).next());
             meters.clone_from(&details.meters);

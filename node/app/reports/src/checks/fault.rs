@@ -112,6 +112,11 @@ fn headline(fault: &Fault) -> String {
             "the tariff depends on holidays, but the {} holiday calendar is missing",
             subject
         ),
+        FaultCode::ApprovalOverdue => tr!(
+            "{} is not approved, so tenants get no bills, and their unbilled charges use up the \
+             credit that their orders need",
+            subject
+        ),
         FaultCode::SpotPricesMissing => tr!(
             "spot prices have been missing since {}, which delays billing",
             subject
@@ -182,6 +187,10 @@ fn summary(fault: &Fault) -> String {
         FaultCode::MarketHalted => tr!("the market is halted for the next interval"),
         FaultCode::CalendarMissing => tr!("a holiday calendar that the tariff needs is missing"),
         FaultCode::SpotPricesMissing => tr!("spot prices are missing, which delays billing"),
+        FaultCode::ApprovalOverdue => tr!(
+            "a month is not approved, so tenants get no bills, and their unbilled charges use up \
+             the credit that their orders need"
+        ),
         FaultCode::SettlementHeld => tr!("an interval or a month could not be settled"),
         FaultCode::MetersSilent => tr!("meters are not reporting, so billing uses estimates"),
         FaultCode::MeterFailed => tr!("a gateway reports a fault of a meter"),
@@ -287,6 +296,9 @@ fn remedy(fault: &Fault) -> String {
         }
         FaultCode::RecoveryPending => {
             tr!("re-enter later payments and revocations, then run: wattle recovery finish")
+        }
+        FaultCode::ApprovalOverdue => {
+            tr!("review and approve its draft on the office's page, or run: wattle billing approve")
         }
         FaultCode::MarketHalted => "wattle registrar market resume".to_owned(),
         FaultCode::CalendarMissing => tr!(

@@ -81,7 +81,7 @@ impl Bill {
             year = month / 12,
             month = format!("{:02}", month % 12 + 1)
         );
-        let mut document = Document::new(match (self.draft, self.is_closing) {
+        let mut document = Document::new(match (self.draft, self.is_closing_statement()) {
             _ if self.is_notice => tr!("Payment notice {}", month),
             (None, _) => tr!("Electricity bill {}", month),
             (Some(_), false) => tr!("Draft electricity bill {}", month),
@@ -98,6 +98,9 @@ impl Bill {
             last,
             park
         ));
+        if let Some(warning) = self.approval_warning() {
+            document.push(Block::Banner(warning, false));
+        }
         document.table(parties(&self.buyer, &self.seller));
         let account = self.account.as_ref().filter(|_| !self.is_own_use);
         let mut figures = vec![(tr!("Bill total"), shown::money(self.total))];
@@ -106,8 +109,21 @@ impl Bill {
                 self.balance_label(account),
                 shown::money(account.amount_due.abs()),
             ));
-            let due = account.due_date.filter(|_| account.amount_due > 0);
+            let due = match account.own_part() {
+                1.. => account.due_date,
+                _ => account.first_due_date().filter(|_| account.amount_due > 0),
+            };
             figures.extend(due.map(|due| (tr!("Due date"), due.to_string())));
+
+            let debts = account.earlier_debts.iter();
+            let overdue = Vec::from_iter(debts.filter(|it| it.due_date < self.date));
+            figures.extend(overdue.first().map(|oldest| {
+                let amount = shown::money(overdue.iter().map(|it| it.amount).sum());
+                (
+                    tr!("Of which overdue"),
+                    tr!("{0}, since {1}", amount, oldest.due_date),
+                )
+            }));
         }
         document.push(Block::Figures(figures));
         if let Some(balance) = self
@@ -213,7 +229,7 @@ impl Bill {
     /// The nano-yuan that the bill asks for, which include unpaid earlier bills.
     pub fn amount_to_pay(&self) -> i128 {
         self.account.as_ref().map_or(0, |account| {
-            if self.is_notice || self.draft.is_some() && self.is_closing {
+            if self.is_notice || self.is_closing_statement() {
                 account.amount_due
             } else if self.draft.is_some() {
                 0
@@ -296,15 +312,7 @@ impl Bill {
             .due_date
             .filter(|_| account.amount_due > 0 && (self.is_notice || account.outstanding > 0))
         {
-            let mut text = tr!(
-                "Please pay the supplier by {0}, quoting {1}.",
-                due,
-                self.number
-            );
-            if account.brought_forward > 0 && account.amount_due > self.total {
-                text += &tr!(" Unpaid earlier bills keep their own due dates.");
-            }
-            document.text(text);
+            document.text(self.payment_request(account, due));
         }
         let mut later = Table::of([
             tr!("Recorded after this bill, and not included above"),
@@ -321,6 +329,36 @@ impl Bill {
             later.row([label, shown::yuan(account.outstanding.abs())]);
             document.table(later);
         }
+    }
+
+    /// By when each part of the amount due is to be paid.
+    fn payment_request(&self, account: &AmountDue, due: Date) -> String {
+        if account.earlier_debts.is_empty() {
+            return tr!(
+                "Please pay the supplier by {0}, quoting {1}.",
+                due,
+                self.number
+            );
+        }
+
+        let earlier = account.earlier_debts.iter();
+        let parts = earlier.map(|it| (it.amount, it.due_date));
+        let parts = parts
+            .chain([(account.own_part(), due)])
+            .filter(|it| it.0 > 0);
+        let parts = parts.map(|(amount, due)| {
+            if due < self.date {
+                tr!("{0} now, which was due on {1}", shown::money(amount), due)
+            } else {
+                tr!("{0} by {1}", shown::money(amount), due)
+            }
+        });
+        let parts = Vec::from_iter(parts).join(&tr!("; "));
+        tr!(
+            "Please pay the supplier, quoting {0}: {1}.",
+            self.number,
+            parts
+        )
     }
 
     /// Its notes, and then its details.
@@ -403,7 +441,7 @@ impl Bill {
     }
 
     fn stage_text(&self) -> String {
-        if self.is_notice && self.provisional_share.is_some() {
+        if self.is_notice && self.formulas.is_share_provisional {
             return tr!("The bill follows when the month closes.");
         }
         if self.is_notice {

@@ -13,7 +13,6 @@ use wattle_market::units::{Money, WattHours};
 use wattle_words::shown;
 
 use super::Bill;
-use super::provisional_share::ProvisionalShare;
 use crate::leases::{average_formula, fixed_price};
 use crate::price_basis::PriceBasis;
 use crate::shared_energy;
@@ -25,7 +24,8 @@ pub(super) struct FormulaInputs {
     average_prices: Vec<Option<AveragePrice>>,
     pub(super) share: Option<(SharedEnergy, WattHours)>,
     balance: Option<LossBalance>,
-    /// Whether the month shares energy that this draft does not include.
+    pub(super) is_share_provisional: bool,
+    /// Whether the month shares energy for which no rate is known yet.
     pub(super) awaits_share: bool,
     /// Where a draft's prices come from.
     pub(super) price_basis: PriceBasis,
@@ -38,10 +38,16 @@ pub(super) struct FormulaInputs {
 
 impl Bill {
     pub(super) fn formula_inputs(&self, registry: &Registry) -> FormulaInputs {
+        let share = self.share(registry);
+        let drafted = self.draft.map(|draft| draft.share);
         let mut inputs = FormulaInputs {
             average_prices: self.average_prices(registry),
-            share: self.share(registry),
-            balance: registry.loss_balance_of(self.month()),
+            share,
+            balance: drafted
+                .map_or_else(|| registry.loss_balance_of(self.month()), |it| it?.balance),
+            is_share_provisional: share
+                .and(drafted.flatten())
+                .is_some_and(|it| it.is_provisional),
             awaits_share: self.awaits_share(registry),
             registers_from: registry
                 .leases()
@@ -78,8 +84,9 @@ impl Bill {
                 .map(|it| average_sentence(it.as_ref())),
         );
         all.extend(self.demand_deductions());
-        let share = self.formulas.share;
-        all.extend(share.map(|(shared, _)| shared_energy::rate_formula(&shared)));
+        let shared = self.formulas.share.map(|(shared, _)| shared);
+        let own = shared.filter(|shared| shared.month == self.month());
+        all.extend(own.as_ref().map(shared_energy::rate_formula));
         all.extend(self.formulas.price_basis.sentence(self.month()));
         if self.formulas.has_default_feed_in {
             all.push(tr!(
@@ -92,11 +99,19 @@ impl Bill {
                 "This does not include your share of the common areas and losses. The bill adds it."
             ));
         }
-        all.extend(
-            self.provisional_share
-                .as_ref()
-                .map(ProvisionalShare::sentence),
-        );
+        if let Some(shared) = shared.filter(|_| self.formulas.is_share_provisional) {
+            all.push(match own {
+                Some(_) => tr!(
+                    "The shared energy is provisional, because its rate depends on data that \
+                     arrives by the close. The bill settles any difference."
+                ),
+                None => tr!(
+                    "The shared energy is provisional, at the rate measured for {}. The bill \
+                     settles any difference.",
+                    shared.month
+                ),
+            });
+        }
 
         if let Some((shared, grid)) = self.formulas.share {
             let balance = self.formulas.balance.as_ref();
@@ -131,9 +146,11 @@ impl Bill {
         let mut all = Vec::new();
         for line in self.explained_lines() {
             let is_share = match line.item.kind {
-                LineKind::Losses => !self.provisional_share.is_some_and(|share| share.is_added()),
                 LineKind::CapRefund => self.cap_refund(line.item.amount).is_none(),
-                LineKind::Capacity | LineKind::PowerFactor | LineKind::Overrun => true,
+                LineKind::Losses
+                | LineKind::Capacity
+                | LineKind::PowerFactor
+                | LineKind::Overrun => true,
                 _ => false,
             };
             if is_share {
@@ -152,17 +169,21 @@ impl Bill {
     /// The month's shared energy and the grid energy that bears a part of it, if the bill's loss
     /// uplift was derived from it.
     fn share(&self, registry: &Registry) -> Option<(SharedEnergy, WattHours)> {
-        let shared = registry.shared_energy_of(self.month())?;
         let details = self.invoice.billing.as_ref()?;
-        let terms = registry.billing.as_ref()?;
         let last = self.period.1.last_of_month(self.utc_offset_minutes);
+        let loss_bp = registry.billing.as_ref()?.terms_at(last).loss_bp;
+        let shared = match self.draft {
+            Some(draft) => draft.share?.shared,
+            None => registry
+                .shared_energy_of(self.month())
+                .filter(|it| it.rate_bp() == loss_bp)?,
+        };
         let grid = shared_energy::grid_energy(&details.bill, &details.meters, registry, last);
-        let is_derived = terms.terms_at(last).loss_bp == shared.rate_bp();
-        (is_derived && shared.share_of(grid) != WattHours::ZERO).then_some((shared, grid))
+        (shared.share_of(grid) != WattHours::ZERO).then_some((shared, grid))
     }
 
     fn awaits_share(&self, registry: &Registry) -> bool {
-        let (Some(_), Some(details)) = (self.draft, &self.invoice.billing) else {
+        let (Some(draft), Some(details)) = (self.draft, &self.invoice.billing) else {
             return false;
         };
         let last = self.period.1.last_of_month(self.utc_offset_minutes);
@@ -171,7 +192,7 @@ impl Bill {
         registry
             .sharing_rule(self.month())
             .is_some_and(SharingRule::is_on)
-            && registry.shared_energy_of(self.month()).is_none()
+            && draft.share.is_none()
             && grid.0 > 0
     }
 

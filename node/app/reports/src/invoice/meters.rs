@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use tr::tr;
 use wattle_formats::bill::{BilledMeter, LineKind};
 use wattle_formats::metering::{BillingRead, MeteringChange};
-use wattle_formats::registration::{MeterId, MeterKind, Ratio};
+use wattle_formats::registration::{MeterId, Ratio};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 use wattle_words::language::translated;
@@ -24,7 +24,7 @@ impl Bill {
             .flat_map(|details| &details.meters)
     }
 
-    fn meter_number(&self, id: MeterId) -> String {
+    pub(super) fn meter_number(&self, id: MeterId) -> String {
         let asset = self
             .meters()
             .find(|meter| meter.meter == id)
@@ -221,54 +221,14 @@ impl Bill {
         self.meters().filter(is_deducted).map(sentence).collect()
     }
 
-    fn estimated_meters(&self) -> impl Iterator<Item = &BilledMeter> {
+    pub(super) fn estimated_meters(&self) -> impl Iterator<Item = &BilledMeter> {
         self.meters()
             .filter(|meter| meter.estimated > 0 && !meter.is_deducted)
     }
 
-    /// The meters whose hours of use are estimated. Time-of-use registers measure them as far as
-    /// the prices depend on them.
-    fn untimed_meters(&self) -> impl Iterator<Item = &BilledMeter> {
-        self.estimated_meters().filter(|meter| {
-            let mut ends = meter.opening.iter().chain(&meter.closing);
-            !meter.is_read_at_ends() || ends.any(|read| read.bands.is_none())
-        })
-    }
-
-    /// Whether some meter's hours of use are only estimated.
-    pub fn has_estimated_hours(&self) -> bool {
-        self.untimed_meters().next().is_some()
-    }
-
-    /// How the hours of use were estimated.
-    pub(super) fn timing_remarks(&self) -> Vec<String> {
-        let remark = |meter: &BilledMeter| {
-            let length = match meter.estimated {
-                short @ ..=96 => tr!("{} hours", shown::fixed(short * 25, 2)),
-                long => tr!("{} days", days(long)),
-            };
-            tr!(
-                "Meter {0} has no interval data for {1}. The timing of that energy is \
-                 estimated from recent usage, or else from the {2} profile.",
-                self.meter_number(meter.meter),
-                length,
-                profile(meter)
-            )
-        };
-        self.untimed_meters().map(remark).collect()
-    }
-
     /// How the energy and demand were determined.
     pub(super) fn metering_remarks(&self) -> Vec<String> {
-        let mut remarks = Vec::new();
-        let prices = self
-            .items
-            .iter()
-            .filter(|item| item.kind == LineKind::GridEnergy);
-        if self.has_estimated_hours() && prices.count() > 1 {
-            remarks.push(tr!("The split of the kWh between the prices is estimated."));
-        }
-
+        let mut remarks = Vec::from_iter(self.guessed_hours_remark());
         for meter in self.estimated_meters() {
             let number = self.meter_number(meter.meter);
             if meter.closing.is_none_or(|read| read.interval < meter.last) {
@@ -430,16 +390,5 @@ pub fn ratio(
     match numerator.checked_rem(denominator) {
         Some(0) => (numerator / denominator).to_string(),
         _ => format!("{numerator}/{denominator}"),
-    }
-}
-
-fn profile(meter: &BilledMeter) -> String {
-    match (meter.profile.as_deref(), meter.kind) {
-        (Some("daylight"), _) | (None, MeterKind::Generation) => tr!("daylight"),
-        (Some("flat") | None, _) => tr!("flat load"),
-        (Some("day-shift"), _) => tr!("day-shift"),
-        (Some("night-shift"), _) => tr!("night-shift"),
-        (Some("measured"), _) => tr!("measured days"),
-        (Some(other), _) => other.to_owned(),
     }
 }

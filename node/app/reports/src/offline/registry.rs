@@ -132,6 +132,7 @@ pub(super) fn apply(registry: &mut Registry, action: &Action) {
             from,
         } => {
             registry.billing = Some(RegisteredBilling {
+                overdue_approval: None,
                 from,
                 meters: Vec::new(),
                 terms: Vec::new(),

@@ -19,12 +19,13 @@ use wattle_office::checklist::Month;
 use wattle_office::entry::{CheckedForm, task};
 use wattle_office::plan::Refusal;
 use wattle_office::plan::correction::{Archive, Pricing};
-use wattle_office::records::{Drafting, LedgerRecords, LogInputs};
+use wattle_office::records::{
+    Drafting, LedgerRecords, LogInputs, Notices, ParkBooks, ProposedMonths,
+};
 use wattle_office::{Fields, Park};
 use wattle_pages::frame::{Content, Part};
 use wattle_pages::office::draft::Drafted;
 use wattle_reports::account::Customer;
-use wattle_state::billing::MonthDraft;
 use wattle_state::ledger::Ledger;
 use wattle_words::language::within;
 
@@ -33,7 +34,8 @@ use crate::api::access::{AuthenticatedReader, Reader};
 use crate::api::failure::{Deadline, Failure, calculate};
 use crate::api::pages::{asked::PageContext, render_page};
 use crate::api::{
-    Api, billing, changes, corrections, declarations, draft, months, reconciliation, registry,
+    Api, billing, books, changes, corrections, declarations, draft, months, reconciliation,
+    registry, requests,
 };
 
 /// What a meter reader's phone may open. The first page leads it to the second.
@@ -59,7 +61,7 @@ pub(super) struct OfficeContext {
     /// Empty unless [`OfficeContext::with_accounts`] has loaded them.
     pub(super) accounts: Vec<Customer>,
     /// The node's draft of exactly this ledger, if it had one when the work began.
-    drafted: Option<Arc<[MonthDraft]>>,
+    drafted: Option<Arc<ProposedMonths>>,
     report_progress: Box<dyn Fn(u8) + Send + Sync>,
     /// It blocks, as the lookups of the archive do.
     find_declarations: Box<dyn Fn(u16) -> Option<Declarations> + Send + Sync>,
@@ -143,6 +145,7 @@ impl OfficeContext {
             archive: has_archive.then_some(self),
             omits_effect: step == Some("sign"),
             drafting: Drafting {
+                books: None,
                 unchanged: self.drafted.as_deref(),
                 progress: Some(&*self.report_progress),
             },
@@ -197,6 +200,13 @@ impl OfficeContext {
                 .is_some_and(|it| state.permits_notes(it, notes));
         form.delegate(&|it| self.permits(it) && (may_post || !matches!(it, Action::IssueNote(_))));
         Some(form)
+    }
+
+    /// The payment notices. It blocks, as the lookups of the archive do.
+    pub(super) fn notices(&self) -> Result<Result<Notices, Refusal>, Failure> {
+        let books = Handle::current().block_on(books::park_books(&self.api))?;
+        let waiting = Handle::current().block_on(requests::waiting(&self.api))?;
+        Ok(Notices::of(&self.ledger, &books, &waiting, self.park()))
     }
 
     /// The key's grants. A full key that has signed in has none.
@@ -302,6 +312,12 @@ impl Archive for OfficeContext {
             }
         }
         Some(Ok(self.ledger.clone()))
+    }
+
+    fn books(&self) -> Option<ParkBooks> {
+        Handle::current()
+            .block_on(books::park_books(&self.api))
+            .ok()
     }
 
     fn own_tariffs(&self) -> Option<Vec<RegisteredTariff>> {

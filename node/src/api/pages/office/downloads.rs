@@ -7,7 +7,7 @@ use tokio::runtime::Handle;
 use wattle_formats::hash::sha256;
 use wattle_office::documents::notice;
 use wattle_office::plan::documents::{self, Detail, MonthAccounts};
-use wattle_office::records::Notices;
+use wattle_office::review::{Confirmed, unconfirmed};
 use wattle_office::{readings, xlsx};
 use wattle_pages::office::draft::Drafted;
 use wattle_pages::office::tenants::reporting_date;
@@ -129,7 +129,10 @@ fn response(media: &str, disposition: String, bytes: Vec<u8>) -> Response {
 fn notices(context: &OfficeContext, customers: &[Customer]) -> Result<Vec<Bill>, Failure> {
     let park = context.park();
     let usage = LoggedUsage(&context.api);
-    let notices = Notices::of(&context.ledger, park).map_err(|_| not_found())?;
+    let confirmed = Confirmed::in_field(context.fields.get("confirmed"));
+    let notices = context.notices()?.ok();
+    let notices = notices.filter(|it| unconfirmed(&it.doubts, confirmed).is_empty());
+    let notices = notices.ok_or_else(not_found)?;
     Handle::current().block_on(documents::notices(&notices, customers, &usage, park))
 }
 

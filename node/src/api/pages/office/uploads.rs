@@ -173,7 +173,6 @@ pub(super) async fn comparison(context: OfficeContext, request: Request) -> Page
     let body = read_body(&context, request, UPLOAD_BYTES_MAX).await?;
     let amounts: SheetAmounts = serde_json::from_slice(&body).map_err(|_| not_found())?;
     let drafted = context.draft(20).await?;
-    let reconciliation = context.reconciliation(&drafted).await?;
 
     let context = context.with_accounts().await?;
     context
@@ -182,13 +181,7 @@ pub(super) async fn comparison(context: OfficeContext, request: Request) -> Page
             else {
                 return Err(not_found());
             };
-            let records = context.records_with_effect();
-            let compared = amounts.compare(
-                (draft, reconciliation.as_ref()),
-                &context.accounts,
-                context.park(),
-                &records,
-            );
+            let compared = amounts.compare(draft, &context.accounts, context.park());
             Ok(fragment(wattle_pages::office::draft::comparison(
                 &compared, month,
             )))

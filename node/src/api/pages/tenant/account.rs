@@ -32,6 +32,7 @@ pub(in crate::api::pages) struct Account {
     /// Whether the draft is still being calculated.
     pub(super) is_pending: bool,
     pub(super) today: Date,
+    now: DeliveryInterval,
     /// The last settled interval.
     pub(super) settled: DeliveryInterval,
     /// The first interval that awaits final settlement.
@@ -75,6 +76,7 @@ impl Account {
             draft: own.draft,
             is_pending: own.is_pending,
             today,
+            now: DeliveryInterval::containing(time),
             settled: unsettled.minus(1),
             open,
         })
@@ -114,7 +116,7 @@ impl Account {
             &self.customer,
             position,
             &mut posted,
-            self.today,
+            self.park(),
         ))
     }
 
@@ -165,11 +167,7 @@ impl Account {
         period: Period,
     ) -> impl FnOnce(Content) -> Content + use<> {
         let time = self.draft.as_ref().map(|draft| draft.calculated_ms);
-        let park = Park {
-            genesis: &self.source.api.genesis,
-            registry: &self.registry,
-            now: self.settled.next(),
-        };
+        let park = self.park();
         let offset = park.offset();
 
         let month = period.month();
@@ -184,6 +182,14 @@ impl Account {
         move |content| {
             let content = with_price_basis(content, basis.unwrap_or_default(), month);
             with_draft_time(content, time, offset)
+        }
+    }
+
+    fn park(&self) -> Park<'_> {
+        Park {
+            genesis: &self.source.api.genesis,
+            registry: &self.registry,
+            now: self.now,
         }
     }
 

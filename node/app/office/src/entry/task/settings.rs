@@ -3,7 +3,7 @@
 use tr::tr;
 use wattle_client::api::MonthState;
 use wattle_defaults::hours::{BandPrices, Hours, SeasonHours};
-use wattle_defaults::published::calendar_of;
+use wattle_defaults::published::{calendar_of, holidays};
 use wattle_formats::event::Action;
 use wattle_formats::registration::TariffId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
@@ -152,7 +152,11 @@ pub(super) fn holidays(task: Task<'_>) -> FormOrChooser {
         let year: u16 = form.required("year", |it| it.parse().map_err(|_| String::new()))?;
         let holidays = form.required("holidays", ranges)?;
         let worked = form.optional("worked", ranges)?.unwrap_or_default();
-        let action = Action::SetCalendar(calendar_of(year, &holidays, &worked)?);
+        let province = crate::province::of_holidays(park.registry, park.now);
+        let calendar = holidays::of_province(calendar_of(year, &holidays, &worked)?, province)?;
+        let priced = calendar.holidays.iter();
+        let priced = Vec::from_iter(priced.map(|it| format!("{:02}-{:02}", it.month, it.day)));
+        let action = Action::SetCalendar(calendar);
 
         let has_begun = i64::from(year) <= this_year && park.allows_backdating();
         let mut plan = Plan::of([if has_begun {
@@ -163,6 +167,9 @@ pub(super) fn holidays(task: Task<'_>) -> FormOrChooser {
         plan.show(tr!("Year"), year.to_string());
         plan.show(tr!("Holidays"), holidays.join(", "));
         plan.show(tr!("Worked weekend days"), worked.join(", "));
+        if province.is_some() {
+            plan.show(tr!("The province's holidays"), priced.join(", "));
+        }
         Ok(plan.into())
     })
 }

@@ -1,7 +1,7 @@
 //! Compares an offered meter with the ledger, and finds out what has happened to it.
 
 use tr::tr;
-use wattle_client::api::GatewayMeter;
+use wattle_client::api::{GatewayMeter, RegisterSegment};
 use wattle_formats::browser::is_unowned_key;
 use wattle_formats::event::Reading;
 use wattle_formats::keys::PublicKey;
@@ -10,8 +10,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_words::shown;
 
 use super::opening::{MissingOpening, missing_opening};
-use super::{Answers, kind_of};
-use crate::plan::history::{DOUBTFUL_FACTOR, History};
+use super::{Answers, LastRegister, kind_of};
+use crate::plan::history::{DOUBTFUL_FACTOR, History, total};
 use crate::plan::{Doubt, DoubtCode};
 use crate::{MeterKey, Park, Records, directory};
 
@@ -26,7 +26,7 @@ pub(super) enum Case {
     NewGateway,
     /// A new key has another device.
     Replaced,
-    /// The meter's own key has a register that does not continue.
+    /// The meter's own key has a register that does not continue, or the office says so.
     Reset,
     /// A new key has another device, but the meter has been read since.
     Outdated,
@@ -124,14 +124,16 @@ impl Offer {
         // A blank opening register is no evidence of another device.
         let is_opening =
             self.missing_opening.is_some() || answers.openings.contains_key(&self.id());
-        let continues = is_opening && !self.meter.is_replaced || self.continues(park);
+        // A new device can happen to show a little more than the old one.
+        let is_break = !is_opening && self.has_new_last_register(answers);
+        let continues = is_opening && !self.meter.is_replaced || !is_break && self.continues(park);
         // The office may have recorded this replacement with another command.
         let is_recorded = continues && self.recorded_restart().is_some();
         let has_gateway = !self.earlier_keys.is_empty();
 
         match own.iter().find(|own| own.key == self.meter.key) {
             Some(known) if known.is_revoked => Case::Revoked,
-            Some(_) if continues || is_older => Case::Unchanged,
+            Some(_) if continues || is_older && !is_break => Case::Unchanged,
             Some(_) => Case::Reset,
             None if continues && (!self.meter.is_replaced || is_recorded) && has_gateway => {
                 Case::NewGateway
@@ -143,6 +145,30 @@ impl Offer {
             None if continues && !self.meter.is_replaced => Case::First,
             None => Case::Replaced,
         }
+    }
+
+    /// Whether the office states a last register that the ledger does not have. A restart at the
+    /// same time that readings have confirmed is not replaced.
+    fn has_new_last_register(&self, answers: &Answers) -> bool {
+        let Some(LastRegister::Stated(last)) = answers.last.get(&self.id()) else {
+            return false;
+        };
+        self.latest_restart().is_none_or(|part| {
+            let is_open = part.from < self.read.interval || self.recorded_restart().is_some();
+            part.last != *last && is_open
+        })
+    }
+
+    /// The latest reset or replacement in the ledger.
+    pub(super) fn latest_restart(&self) -> Option<&RegisterSegment> {
+        let mut segments = self.history.as_ref()?.known.segments.iter().skip(1);
+        segments.rfind(|part| part.last != part.start)
+    }
+
+    /// The reading that precedes the offered register.
+    pub(super) fn previous(&self) -> Option<Reading> {
+        let latest = self.latest().filter(|it| it.interval < self.read.interval);
+        latest.or_else(|| Some(total(&self.history.as_ref()?.before(self.read.interval)?)))
     }
 
     /// Whether the register could follow from the latest one, at the meter's rating.
@@ -164,7 +190,8 @@ impl Offer {
 
     /// Whether the meter can have counted this much between its latest reading and the offer.
     pub(super) fn is_within_rating(&self, energy_wh: i128, park: Park<'_>) -> bool {
-        let last = self.latest().unwrap_or(self.read);
+        let last = self.previous().filter(|_| self.case == Case::Reset);
+        let last = last.or(self.latest()).unwrap_or(self.read);
         let hours = i128::from(self.read.interval.0.abs_diff(last.interval.0) / 4 + 2);
         let installed = park.installed(self.id());
         energy_wh >= 0 && installed.is_none_or(|own| energy_wh <= i128::from(own.rated_w) * hours)
@@ -172,13 +199,8 @@ impl Offer {
 
     /// The interval of a reset or replacement that no reading has followed yet.
     pub(super) fn recorded_restart(&self) -> Option<DeliveryInterval> {
-        let known = &self.history.as_ref()?.known;
-        let restart = known
-            .segments
-            .iter()
-            .skip(1)
-            .rfind(|part| part.last != part.start)?;
-        Some(restart.from).filter(|from| *from > known.latest.interval)
+        Some(self.latest_restart()?.from)
+            .filter(|from| Some(*from) > self.latest().map(|it| it.interval))
     }
 
     /// Whether the ledger has a reading from the last hour.

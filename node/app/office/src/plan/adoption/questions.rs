@@ -123,8 +123,7 @@ fn subjects(offer: &Offer, park: Park<'_>) -> Vec<(Subject, Option<String>)> {
     let missing = offer.missing_opening.as_ref();
     match offer.case {
         Case::Revoked | Case::Outdated => {}
-        Case::Reset => all.push((Subject::Last, Some(restart::finding(offer, park)))),
-        Case::Replaced => {
+        Case::Reset | Case::Replaced => {
             all.push((Subject::Last, Some(restart::finding(offer, park))));
             let has_counted = offer.read.register != WattHours::ZERO;
             all.extend(has_counted.then_some((Subject::Start, None)));

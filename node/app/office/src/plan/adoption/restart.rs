@@ -26,12 +26,14 @@ pub(super) fn finding(offer: &Offer, park: Park<'_>) -> String {
     let label = offer.label(park);
     let comparison = offer.comparison(park);
     match offer.case {
-        Case::Reset => tr!(
+        Case::Reset if !offer.continues(park) => tr!(
             "The counter of {0} no longer continues its readings: {1}.",
             label,
             comparison
         ),
-        _ if offer.meter.is_replaced => tr!("{0} has a new device: {1}.", label, comparison),
+        _ if offer.meter.is_replaced || offer.continues(park) => {
+            tr!("{0} has a new device: {1}.", label, comparison)
+        }
         _ => tr!(
             "{0} has a new device, unless its ID was mistyped: {1}.",
             label,
@@ -48,7 +50,16 @@ pub(super) fn plan(
     plan: &mut Plan,
 ) -> Result<(), Refusal> {
     let meter = offer.id();
-    let latest = offer.latest().unwrap_or(offer.read);
+    if answers.openings.contains_key(&meter) {
+        return Err(Refusal::new(
+            finding(offer, park)
+                .trim_end_matches(['.', '。'])
+                .to_owned(),
+            tr!("omit --opening, and state the new first register with --start"),
+        ));
+    }
+
+    let latest = offer.previous().or(offer.latest()).unwrap_or(offer.read);
     let stated = last_register(offer, answers, latest, park)?;
     let last = stated.unwrap_or(latest.register);
     let start = answers.start.get(&meter).copied();
@@ -57,34 +68,31 @@ pub(super) fn plan(
 
     let mut text = vec![finding(offer, park)];
     text.extend(stated.is_none().then(|| lost_before(offer, latest, park)));
+    let registers = ((last, None), (start_register(offer, start)?, None));
+    let mut change = MeterChange::new((meter, interval), registers, offer.meter.key);
+    change.ratio = answers.ratios.get(&meter).copied();
+    change.ratio = change.ratio.or(setup::offered_ratio(offer));
+    let remedy = tr!("add --ratio {}=RATIO, even if it has not changed", meter);
+    let replacement = meter_change::replace(&change, park, records);
+    let mut replacement = replacement.map_err(|refusal| refusal.with_remedy(remedy))?;
+
+    let ratio = change.ratio.unwrap_or(Ratio::ONE);
     if offer.case == Case::Reset {
-        plan.show(offer.label(park), offer.comparison(park));
-        plan.actions.push(Action::ResetRegister {
+        // A replacement needs an unused key.
+        replacement.actions = vec![Action::ResetRegister {
             meter,
             interval,
             last,
-            start: start_register(offer, start)?,
-        });
-        text.extend(start.is_none().then(|| {
-            tr!(
-                "What it counted between the break and {} is not billed.",
-                park.time(offer.read.interval.next())
-            )
-        }));
-    } else {
-        let registers = ((last, None), (start_register(offer, start)?, None));
-        let mut change = MeterChange::new((meter, interval), registers, offer.meter.key);
-        change.ratio = answers.ratios.get(&meter).copied();
-        change.ratio = change.ratio.or(setup::offered_ratio(offer));
-        let remedy = tr!("add --ratio {}=RATIO, even if it has not changed", meter);
-        let replacement = meter_change::replace(&change, park, records);
-        plan.append(replacement.map_err(|refusal| refusal.with_remedy(remedy))?);
-
-        let ratio = change.ratio.unwrap_or(Ratio::ONE);
-        plan.actions
-            .extend(setup::end_hand_readings(meter, ratio, park));
-        text.extend(lost_after(offer, ratio).filter(|_| start.is_none()));
+            start: change.start.0,
+        }];
+        replacement
+            .actions
+            .extend(setup::change_ratio(meter, interval, ratio, park));
     }
+    plan.append(replacement);
+    plan.actions
+        .extend(setup::end_hand_readings(meter, ratio, park));
+    text.extend(lost_after(offer, ratio).filter(|_| start.is_none()));
 
     let doubt = Doubt::mistake(DoubtCode::MeterRestart, text.join(" "));
     plan.doubts.push(doubt.of_meter(meter));
@@ -161,13 +169,13 @@ pub(super) fn check_unused(
         _ => None,
     };
     let start = answers.start.get(&offer.id()).copied();
-    let segments = offer.history.iter().flat_map(|own| &own.known.segments);
-    let recorded = segments.skip(1).filter(|part| part.last != part.start);
-    let recorded = recorded.last();
+    let recorded = offer.latest_restart();
+    let is_unknown = answers.last.get(&offer.id()) == Some(&LastRegister::Unknown);
 
     let repeats = |stated: Option<WattHours>, known| stated.is_none() || stated == known;
     if repeats(last, recorded.map(|part| part.last))
         && repeats(start, recorded.map(|part| part.start))
+        && (!is_unknown || recorded.is_some())
     {
         return Ok(());
     }

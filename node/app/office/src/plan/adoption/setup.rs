@@ -1,18 +1,18 @@
 //! The transformer ratio and the reading mode of a gateway's meter.
 
 use tr::tr;
+use wattle_client::api::InstalledMeter;
 use wattle_formats::event::Action;
 use wattle_formats::metering::{Amendment, MeterSetup};
 use wattle_formats::registration::{MeterId, MeterKind, Ratio};
-use wattle_market::interval::IntervalRange;
+use wattle_market::interval::DeliveryInterval;
 use wattle_words::shown;
 
 use super::Answers;
 use super::case::{Case, Offer};
-use super::opening::start_of;
 use crate::plan::tenancy::LATEST;
 use crate::plan::tenants::DIRECT_W;
-use crate::plan::{Doubt, DoubtCode, Plan, derive, shared_energy};
+use crate::plan::{Doubt, DoubtCode, Plan, derive, meter_change};
 use crate::{Park, Records};
 
 /// The ratio that the installer or the device states.
@@ -75,25 +75,33 @@ pub(super) fn state_ratio(
         return listed;
     };
 
-    let is_same = u64::from(stated.numerator) * u64::from(listed.denominator)
-        == u64::from(listed.numerator) * u64::from(stated.denominator);
-    let Some(installed) = park.installed(meter).filter(|_| !is_same) else {
-        return listed;
+    let from = meter_change::ratio_start(meter, &records.billing().unwrap_or_default(), park);
+    let amendments = change_ratio(meter, from, stated, park);
+    let ratio = if amendments.is_empty() {
+        listed
+    } else {
+        stated
     };
+    plan.actions.extend(amendments);
+    ratio
+}
 
-    let open = shared_energy::first_unlocked(&records.billing().unwrap_or_default(), park);
-    let first = IntervalRange::of_month(open, park.offset()).first;
-    // Before a replacement, another device had its own ratio.
-    let changes = installed.ratios.iter().map(|(from, _)| *from);
-    let from = changes.chain(start_of(meter, park)).fold(first, Ord::max);
+/// The amendments that give a meter a ratio from an interval on, unless it has that.
+pub(super) fn change_ratio(
+    meter: MeterId,
+    from: DeliveryInterval,
+    new: Ratio,
+    park: Park<'_>,
+) -> Vec<Action> {
+    let differs = |installed: &&InstalledMeter| {
+        let old = installed.ratio(from);
+        u64::from(new.numerator) * u64::from(old.denominator)
+            != u64::from(old.numerator) * u64::from(new.denominator)
+    };
     let reason = tr!("the transformer ratio of a gateway's meter");
-    let amendments = derive::restated(installed, from, &reason, |own| own.ratio = stated);
-    plan.actions.extend(
-        amendments
-            .into_iter()
-            .map(|own| Action::AmendMeter(Box::new(own))),
-    );
-    stated
+    let changed = park.installed(meter).filter(differs).into_iter();
+    let all = changed.flat_map(|it| derive::restated(it, from, &reason, |own| own.ratio = new));
+    all.map(|own| Action::AmendMeter(Box::new(own))).collect()
 }
 
 /// Makes a hand-read meter an interval meter from now on.

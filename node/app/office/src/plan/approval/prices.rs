@@ -5,12 +5,11 @@ use wattle_client::api::DraftMonth;
 use wattle_defaults::park::TARIFF;
 use wattle_formats::books::Reconciliation;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::calendar::DayKind;
 use wattle_market::interval::{IntervalRange, LocalQuarter};
 use wattle_reports::bands;
 
 use crate::plan::derive::tariff_at;
-use crate::plan::{Doubt, DoubtCode, band_check, pass_on, utility_lines};
+use crate::plan::{Doubt, DoubtCode, Refusal, band_check, pass_on, utility_lines};
 use crate::price_basis::{self, tariffs_paid};
 use crate::{Park, province};
 
@@ -34,6 +33,20 @@ pub fn price_remarks(
     let basis = price_basis::of_bills(tenant, month, park).sentence(month);
     let calendar = missing_calendar(draft, tenant, park).map(calendar_sentence);
     basis.into_iter().chain(calendar).collect()
+}
+
+/// Refuses a demand for payment, of one tenant or of all, at prices that nobody has stated.
+///
+/// # Errors
+/// If they are a month's.
+pub fn check_stated(
+    draft: &DraftMonth,
+    tenant: Option<ParticipantId>,
+    park: Park<'_>,
+) -> Result<(), Refusal> {
+    let basis = price_basis::of_bills(tenant, draft.status.month, park);
+    let doubt = basis_doubt(draft, park).filter(|_| basis.is_unstated());
+    crate::review::check_facts(&Vec::from_iter(doubt.map(|(_, doubt)| doubt)))
 }
 
 /// Each doubt, with the code under which an approval overrides it.
@@ -114,10 +127,7 @@ fn missing_calendar(
 
     let paid = tariffs_paid(tenant, period(draft), park).into_iter();
     let mut versions = paid.filter_map(|(id, _)| tariff_at(id, status.last, park.registry));
-    let has_holidays = versions.any(|version| {
-        let day = |kind| bands::day(version, status.month, kind);
-        day(DayKind::Holiday) != day(DayKind::Workday)
-    });
+    let has_holidays = versions.any(|version| bands::has_holiday_prices(version, status.month));
     has_holidays.then_some(year)
 }
 

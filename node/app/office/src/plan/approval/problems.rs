@@ -10,7 +10,7 @@ use wattle_formats::books::{Check, CheckCode, LIMITS, Overcharge, Reconciliation
 use wattle_formats::record::Override;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::Price;
-use wattle_reports::checks::billing::describe;
+use wattle_reports::checks::billing::{describe, remedy};
 use wattle_reports::draft::check_of;
 use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_words::shown;
@@ -35,73 +35,23 @@ const VANISHED_FACTOR: i64 = 20;
 /// Work that nobody has signed yet.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Unsigned<'a> {
-    requests: &'a [WaitingRequest],
-    derived: &'a [Derived],
-    /// Whether the approving browser may sign the derived actions itself.
-    is_signable: bool,
-    /// What the draft says about work that stops no approval.
-    remarks: &'a [String],
+    /// The forms on the waiting list.
+    pub requests: &'a [WaitingRequest],
+    /// What is [`due`](super::due).
+    pub derived: &'a [Derived],
+    /// Whether the approver may sign all of [`Unsigned::derived_for`] with the approval.
+    pub is_signable: bool,
 }
 
-impl<'a> Unsigned<'a> {
-    /// The forms on the waiting list, and the actions that follow from signed inputs.
-    pub fn new(requests: &'a [WaitingRequest], derived: &'a [Derived]) -> Self {
-        Unsigned {
-            requests,
-            derived,
-            is_signable: false,
-            remarks: &[],
-        }
+impl Unsigned<'_> {
+    /// The derived actions on which a month's bills depend.
+    pub fn derived_for(self, month: LocalMonth) -> Vec<Derived> {
+        let is_due = |it: &&Derived| it.month.is_some_and(|own| own <= month);
+        self.derived.iter().filter(is_due).cloned().collect()
     }
 
-    /// States that the approving browser may sign all of [`Unsigned::derived_for`].
-    #[must_use]
-    pub fn signable(self, is_signable: bool) -> Self {
-        Unsigned {
-            is_signable,
-            ..self
-        }
-    }
-
-    /// Adds what the draft says about work that stops no approval.
-    #[must_use]
-    pub fn with_remarks(self, remarks: &'a [String]) -> Self {
-        Unsigned { remarks, ..self }
-    }
-
-    /// Those remarks.
-    pub fn remarks(self) -> &'a [String] {
-        self.remarks
-    }
-
-    /// The number of forms on the waiting list.
-    pub fn request_count(self) -> usize {
-        self.requests.len()
-    }
-
-    /// Whether [`Unsigned::signable`] has stated that.
-    pub fn is_signable(self) -> bool {
-        self.is_signable
-    }
-
-    /// The derived actions on which a draft's bills depend. Shared energy is measured from the
-    /// draft, so it follows only when the others are signed.
-    pub fn derived_for(
-        self,
-        draft: &DraftMonth,
-        review: Review<'_>,
-        park: Park<'_>,
-    ) -> Vec<Derived> {
-        let is_due = |it: &&Derived| it.month.is_some_and(|own| own <= draft.status.month);
-        let mut all = Vec::from_iter(self.derived.iter().filter(is_due).cloned());
-        if let Some(month) = review.reconciliation.filter(|_| all.is_empty()) {
-            all.extend(shared_energy::outdated(draft, month, park));
-        }
-        all
-    }
-
-    /// One sentence for each item that would change a month's bills.
-    fn describe_items(self, draft: &DraftMonth, review: Review<'_>, park: Park<'_>) -> Vec<String> {
+    /// One sentence for each item that would change a month's bills, and how serious they are.
+    fn describe(self, draft: &DraftMonth, park: Park<'_>) -> (Vec<String>, DoubtKind) {
         let month = draft.status.month;
         let last = draft.status.last;
         let requests = self
@@ -115,15 +65,13 @@ impl<'a> Unsigned<'a> {
                 month
             )
         });
-        let derived = self.derived_for(draft, review, park).into_iter();
-        let derived = derived.map(|pending| {
-            if self.is_signable {
-                tr!("this is not in the drafts yet: {}", pending.text)
-            } else {
-                tr!("this still waits for wattle sign: {}", pending.text)
-            }
-        });
-        requests.chain(derived).collect()
+
+        let mut derived = self.derived_for(month);
+        derived.retain(|_| !self.is_signable);
+        let kind = if derived.is_empty() { Mistake } else { Missing };
+        let derived = derived.iter();
+        let derived = derived.map(|it| tr!("this still waits for wattle sign: {}", it.text));
+        (requests.chain(derived).collect(), kind)
     }
 }
 
@@ -165,25 +113,23 @@ pub fn problems(
         .iter()
         .filter(|it| it.is_warning() && !is_checked(it, review))
     {
-        let severity = (
-            DoubtCode::DraftWarnings,
-            DoubtKind::mistake_if(!draft.has_registers_around(flag)),
-        );
-        add(
-            flag_override(month, flag),
-            describe(flag.kind, park.offset()),
-            severity,
-        );
+        let mut text = describe(flag.kind, park.offset());
+        let severity = if let FlagKind::HandoverUnread { .. } = flag.kind {
+            let command = remedy(flag.kind, &draft.status, park.offset());
+            text = tr!("{0}; enter it, or else a prorated one: {1}", text, command);
+            (DoubtCode::HandoverUnread, Missing)
+        } else {
+            let kind = DoubtKind::mistake_if(!draft.has_registers_around(flag));
+            (DoubtCode::DraftWarnings, kind)
+        };
+        add(flag_override(month, flag), text, severity);
     }
 
-    let waiting = unsigned.describe_items(draft, review, park);
+    let (waiting, kind) = unsigned.describe(draft, park);
     if !waiting.is_empty() {
-        let text = waiting.join(&tr!("; "));
-        let is_complete = unsigned.derived_for(draft, review, park).is_empty();
-        let kind = if is_complete { Mistake } else { Missing };
         add(
             of_park("draft.unsigned"),
-            text,
+            waiting.join(&tr!("; ")),
             (DoubtCode::UnsignedChange, kind),
         );
     }
@@ -276,7 +222,7 @@ pub fn problems(
         );
     }
 
-    if let Some(text) = lease::unpriced(&draft.status, park) {
+    if let Some(text) = lease::unpriced(&draft.status, unsigned.derived, park) {
         add(
             of_park("draft.average_not_priced"),
             text,
@@ -507,6 +453,7 @@ fn flag_override(month: LocalMonth, flag: &Flag) -> Override {
         FlagKind::Gap { meter, .. } => ("gap", Some(meter)),
         FlagKind::OtherGaps { meter, .. } => ("other_gaps", Some(meter)),
         FlagKind::MissingRead { meter, .. } => ("missing_read", Some(meter)),
+        FlagKind::HandoverUnread { meter, .. } => ("handover_unread", Some(meter)),
         FlagKind::NightGeneration { meter, .. } => ("night_generation", Some(meter)),
         FlagKind::DemandEstimated { .. } => ("demand_estimated", None),
         FlagKind::Losses { .. } => ("losses", None),

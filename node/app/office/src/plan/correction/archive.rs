@@ -30,6 +30,8 @@ pub trait Archive {
     fn inputs(&self, evidence: Hash) -> Option<Vec<u8>>;
     /// Hands each of [`Pricing::months`] to [`Pricing::add_month`], and returns the current ledger.
     fn recalculate(&self, pricing: &mut Pricing) -> Option<Result<Ledger, Refusal>>;
+    /// The books of the closed months.
+    fn books(&self) -> Option<crate::records::ParkBooks>;
     /// Where earlier versions kept the inputs of corrections.
     fn directory(&self) -> String {
         "corrections".to_owned()

@@ -468,7 +468,7 @@ impl WorkingCopy {
         let months = self.records().billing().unwrap_or_default().months;
         let month = months.iter().find(|it| it.month == self.month);
         if month
-            .and_then(|it| lease::unpriced(it, self.park()))
+            .and_then(|it| lease::unpriced(it, &[], self.park()))
             .is_some()
         {
             self.plan.notes.push(tr!(

@@ -18,6 +18,7 @@ use wattle_reports::leases::{average_formula, fixed_price};
 use wattle_words::shown;
 
 use crate::Park;
+use crate::plan::derive::Derived;
 use crate::plan::prices::Prices;
 use crate::plan::{Doubt, DoubtCode, Plan, Refusal};
 
@@ -134,10 +135,19 @@ pub(crate) fn formula_price(
 }
 
 /// Says which average prices do not follow from the recorded utility bill.
-pub(crate) fn unpriced(month: &UnclosedMonth, park: Park<'_>) -> Option<String> {
+pub(crate) fn unpriced(month: &UnclosedMonth, due: &[Derived], park: Park<'_>) -> Option<String> {
+    let own = due.iter().filter(|it| it.month == Some(month.month));
+    let derived = own
+        .flat_map(|it| &it.actions)
+        .filter_map(|action| match action {
+            Action::Record(record) => Some(record.average_price()?.tariff),
+            _ => None,
+        });
+    let derived = BTreeSet::from_iter(derived);
     let all = formulas(month, park).into_iter();
     let all: Vec<_> = all
         .filter(|(it, _)| recorded(it.tariff, month, park).is_none())
+        .filter(|(it, _)| !derived.contains(&it.tariff))
         .collect();
     let points = all
         .iter()

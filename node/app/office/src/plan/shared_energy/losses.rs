@@ -15,6 +15,10 @@ use super::{Awaited, Sharing, is_awaited, is_read_within};
 use crate::Park;
 use crate::plan::reading_rule::{hand_reading_day, unmeasured_losses};
 
+/// The use between an early reading and the main meter's is only prorated. A quarter of it is
+/// therefore held back from the losses, until the next month has measured it.
+const RESERVE_DIVISOR: i64 = 4;
+
 /// Adds the month's losses to its common areas.
 pub(super) fn share(
     sharing: &mut Sharing,
@@ -47,7 +51,10 @@ pub(super) fn share(
     let basis = i128::from(sharing.shared.basis.0);
     let shared = match balance.basis {
         LossBasis::Measured => {
-            let own = balance.added.min(balance.available()).max(WattHours::ZERO);
+            let reserve = (-balance.overhang.0).max(0) / RESERVE_DIVISOR;
+            let [added, available] = [balance.added, balance.available()]
+                .map(|energy| WattHours((energy.0 - reserve).max(0)));
+            let own = added.min(available);
             // A forecast precedes the utility bill, and assumes that tenants pay its price.
             let forecast = (awaited == Awaited::HandReadMeters)
                 .then_some(i128::from(ResaleLimit::default().markup_bp));
@@ -55,7 +62,7 @@ pub(super) fn share(
             let most = highest.map_or(0, |it| {
                 of_basis(basis, it) - i128::from(sharing.shared.common_use.0)
             });
-            Some(balance.available().min(own.max(WattHours(narrow(most)))))
+            Some(available.min(own.max(WattHours(narrow(most)))))
         }
         LossBasis::Provisional => balance
             .last_rate_bp

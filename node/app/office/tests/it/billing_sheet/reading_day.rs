@@ -1,6 +1,8 @@
 //! The first sheet's date becomes the reading day, unless it is at the month's turn.
 
 use wattle_office::Records as _;
+use wattle_office::billing_sheet::Conversion;
+use wattle_office::plan::Doubt;
 use wattle_office::plan::reading_rule::RuleChange;
 
 use super::super::office::{Office, at, yuan};
@@ -111,23 +113,61 @@ fn february_28_is_an_ordinary_reading_day_in_a_park_that_reads_on_the_28th() {
     );
 }
 
-#[test]
-fn first_sheet_of_february_28_says_that_it_takes_the_date_for_the_end_of_the_month() {
-    let names_remedy = |office: &mut Office, date: &str, registers| {
-        let notes = office.upload_sheet(&sheet(date, registers), &[]).notes;
-        notes.iter().any(|note| note.ends_with("--reading-day 28"))
-    };
+fn february_park() -> Office {
     let mut office = Office::empty(at("2027-02-01"), EDITIONS.newest());
     office.submit(uniform("0.80").action(at("2027-02-01")));
     office.advance("2027-03-03");
     office.use_browser();
-    assert!(names_remedy(&mut office.clone(), "2027-02-28", [0, 1_000]));
-    assert!(!names_remedy(&mut office.clone(), "2027-02-25", [0, 1_000]));
+    office
+}
 
-    set_reading_day(&mut office, 28);
-    assert!(!names_remedy(&mut office, "2027-02-28", [0, 1_000]));
-    let period = office.oldest_draft().1.reading_period.unwrap();
-    assert_eq!(period.tenants.1, at("2027-02-28").minus(1));
+/// The missing facts of a first sheet of February 28, or of one of the next day.
+pub(crate) fn february_doubts(is_missing: bool) -> Vec<Doubt> {
+    let file = sheet(
+        if is_missing {
+            "2027-02-28"
+        } else {
+            "2027-03-01"
+        },
+        [0, 1_000],
+    );
+    let sheet = wattle_files::sheet::read(file.as_bytes(), &Default::default()).unwrap();
+    february_park().at_counter(|park, records| {
+        Conversion::of(&sheet, park, records)
+            .unwrap()
+            .missing_facts()
+    })
+}
+
+#[test]
+fn first_sheet_of_february_28_asks_which_day_it_means() {
+    let first = sheet("2027-02-28", [0, 1_000]);
+    let mut unanswered = february_park();
+    assert_eq!(
+        unanswered
+            .clone()
+            .import_sheet(first.as_bytes(), &[])
+            .missing_facts
+            .len(),
+        1
+    );
+    let earlier = unanswered.upload_sheet(&sheet("2027-02-25", [0, 1_000]), &[]);
+    assert_eq!(earlier.missing_facts, [""; 0]);
+
+    for (answer, end) in [
+        ("reading-day=28", "2027-02-28"),
+        ("reading-day=1", "2027-03-01"),
+    ] {
+        let mut office = february_park();
+        assert_eq!(
+            office.upload_sheet(&first, &[answer]).missing_facts,
+            [""; 0]
+        );
+        let (draft, _) = office.desk().proposal();
+        let mill = draft.months[0].bills.last().unwrap();
+        assert_eq!(mill.bill.total, yuan("800"), "{answer}");
+        assert_eq!(mill.meters[0].last, at(end).minus(1), "{answer}");
+    }
 }
 
 #[test]

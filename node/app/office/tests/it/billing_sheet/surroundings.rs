@@ -96,7 +96,9 @@ fn losses_are_promised_exactly_where_they_are_shared() {
         super::reading_day::set_reading_day(&mut office, day);
         let sheet = format!("{TITLE}\n抄表日期：{date}\n{TABLE}\n{main}\n");
         let notes = office.upload_sheet(&sheet, &[]).notes.concat();
-        let reviewed = office.desk().utility_bill("2026-10", SHARING);
+        // The utility's month is longer than the first round, of which a reserve is held back.
+        let bill = SHARING.replace("10500", if day == 28 { "11500" } else { "10500" });
+        let reviewed = office.desk().utility_bill("2026-10", &bill);
         office.sign(&reviewed);
         let remarks = office.share().concat();
 

@@ -11,7 +11,6 @@ use wattle_market::units::WattHours;
 use wattle_office::plan::DoubtKind;
 use wattle_office::plan::prices::Prices;
 use wattle_office::plan::{DoubtCode, demand};
-use wattle_office::records::Notices;
 use wattle_words::document::Report as _;
 
 use super::super::office::{MILL, Office, SHOP, at, month, uniform, yuan};
@@ -304,8 +303,7 @@ fn a_notice_after_a_late_round_has_the_share_and_total_of_the_final_bill() {
         "form=sharing&month=2026-09&common3=on&losses=on",
     );
     office.advance("2026-09-22");
-    let notices =
-        |office: &Office| office.at_counter(|park, _| Notices::of(office.ledger(), park).unwrap());
+    let notices = |office: &Office| office.desk().notices().unwrap();
 
     read(
         &mut office,
@@ -321,6 +319,7 @@ fn a_notice_after_a_late_round_has_the_share_and_total_of_the_final_bill() {
     assert!(early.withheld.is_empty(), "{:?}", early.withheld);
     let totals = Vec::from_iter(early.draft.months[0].bills.iter().map(|it| it.bill.total));
     assert_eq!(totals[1..], [yuan("75600"), yuan("8500")]);
+    assert_eq!(office.desk().billed(MILL, "2026-09"), "75,600.00");
 
     office.advance("2026-10-02");
     assert_eq!(office.share(), [""; 0]);
@@ -415,7 +414,7 @@ fn a_closing_statement_after_the_round_has_the_share_of_the_final_bill() {
     );
     let text = statement.body().into_string();
     // The energy's cost appears only as the base of the share, and never as what is owed.
-    assert!(text.contains("Shared energy, provisional"), "{text}");
+    assert!(text.contains("Your share: 30,000.000 kWh"), "{text}");
     assert_eq!(text.matches("24,000.00 CNY<").count(), 1, "{text}");
     assert!(text.contains("25,200.00 CNY<"), "{text}");
     assert_eq!(bills[0].total, i128::from(yuan("25200").0));
@@ -478,8 +477,8 @@ fn a_notice_after_a_missed_reading_catches_up_like_the_final_bill() {
         &mut office,
         "MILL,2026-11-20,210000\nSHOP,2026-11-20,90000\nLAMPS,2026-11-20,6000\nMAIN,2026-11-20,317000",
     );
-    let notices = office.at_counter(|park, _| Notices::of(office.ledger(), park).unwrap());
-    assert!(notices.is_share_provisional);
+    let notices = office.desk().notices().unwrap();
+    assert!(notices.draft.months[0].share.unwrap().is_provisional);
 
     office.advance("2026-12-02");
     office.enter_utility_bill("2026-11", "imported=105000&amount=73500");

@@ -11,10 +11,10 @@ use wattle_market::interval::LocalMonth;
 use wattle_office::Fields;
 use wattle_office::checklist::Month;
 use wattle_office::plan::Doubt;
+use wattle_office::plan::approval;
 use wattle_office::plan::documents::{self, Detail, UnbalancedBill, Usage};
 use wattle_office::plan::gap_profile::GapProfiles;
-use wattle_office::plan::{approval, derive};
-use wattle_office::records::{reconcile_drafts, status_of};
+use wattle_office::records::status_of;
 use wattle_office::{Park, Period};
 use wattle_pages::office::checklist::Checklist;
 use wattle_pages::office::draft::{Drafted, render};
@@ -64,14 +64,16 @@ impl Office {
         let desk = self.desk();
         let park = desk.park();
         let state = self.state();
-        let months = state.clone().into_draft();
-        let reconciled = reconcile_drafts(&desk.books, (state, park), &months.months);
-        let draft = draft::review(state, &months, Extent::default());
+        let (draft, reconciled) = desk.proposal();
         let drafted = Drafted::Ready(draft.clone());
 
         let status = status_of(state, None, Extent::default());
-        let derived = derive::due(park, &desk.records());
-        let unsigned = approval::Unsigned::new(&[], &derived);
+        let derived = approval::due(&draft, reconciled.first(), park, &desk.records());
+        let unsigned = approval::Unsigned {
+            requests: &[],
+            derived: &derived,
+            is_signable: true,
+        };
         let fields = Fields::default();
         let mut approvals = Vec::new();
         for open in &draft.months {
@@ -126,23 +128,17 @@ impl Office {
             edition: self.ledger().edition(EDITIONS),
         };
         let open = self.oldest_reviewed();
-        let plan = self.at_counter(|park, _| approval::approve(&open, review, &[], park));
+        let plan = self.at_counter(|park, _| {
+            let warnings = approval::problems(&open, review, Default::default(), park);
+            approval::approve(&open, review, &warnings, park)
+        });
         plan.unwrap().doubts
     }
 
-    /// What follows from that month's long gaps, and what its draft says about them.
-    pub(crate) fn gap_profiles(&self) -> (GapProfiles, Vec<String>) {
+    /// What follows from that month's long gaps.
+    pub(crate) fn gap_profiles(&self) -> GapProfiles {
         let desk = self.desk();
-        let profiles = GapProfiles::of(&self.oldest_reviewed(), desk.park(), &desk.records());
-        let remarks = profiles.remarks(&desk.records());
-        (profiles, remarks)
-    }
-
-    /// Signs those profiles, as an approval does.
-    pub(crate) fn shape_gaps(&mut self) {
-        let reviewed = self.desk().review(derive::plan(&self.gap_profiles().0.due));
-        assert_eq!(reviewed.doubts(), []);
-        self.sign_alone(&reviewed);
+        GapProfiles::of(&[self.oldest_reviewed()], &[], desk.park(), &desk.records())
     }
 
     /// The action that approves a month, as its planner gives it after the month's pages.
@@ -155,6 +151,7 @@ impl Office {
 
     /// Approves a month without giving reasons for its warnings.
     pub(crate) fn approve(&mut self, month: LocalMonth) {
+        self.sign_share();
         self.submit(self.planned_approval(month));
     }
 }

@@ -58,7 +58,7 @@ fn live(park: &Park, life: &Life) {
             drafted_bills(&clerk.office.open_month_end().0);
         }
         clerk.enter_month(index);
-        clerk.office.shape_gaps();
+        clerk.office.share();
         if index + 1 < MONTHS {
             clerk.office.approve(month("2026-11"));
         }

@@ -8,14 +8,12 @@ use wattle_defaults::park::TARIFF;
 use wattle_files::ReadOptions;
 use wattle_files::sheet::layout_key;
 use wattle_formats::event::Action;
-use wattle_formats::record::Record;
 use wattle_market::settlement::ParkTerms;
 use wattle_office::Fields;
 use wattle_office::entry::{CheckedForm, InputKind};
 use wattle_office::plan::Plan;
 use wattle_office::plan::prices::{Prices, name_bands};
 
-use super::super::billing_sheet::reading_day::set_reading_day;
 use super::super::billing_sheet::workbook::workbook;
 use super::super::office::{Office, at, price};
 use super::arithmetic::{FEED_IN, SUCCESSOR, Stay};
@@ -290,8 +288,13 @@ impl<'a> Clerk<'a> {
         let answer = shape.apply(&mut sheet, month, self.truth, &self.office);
         let (file, options) = self.file(self.complete(&sheet, month), month);
         answers.extend(options.iter().map(String::as_str));
-        if month == 0 && story.reading_day == 28 {
-            self.state_reading_day(&file, &answers);
+        if month == 0 {
+            // Only a sheet of February 28 needs this answer.
+            answers.push(if story.reading_day == 28 {
+                "reading-day=28"
+            } else {
+                "reading-day=1"
+            });
         }
         if let Some(answer) = &answer {
             let asked = self.office.clone().import_sheet(&file, &answers).raised;
@@ -307,15 +310,6 @@ impl<'a> Clerk<'a> {
             assert_eq!(is_asked, !self.truth.measures_losses(), "{uploaded:?}");
         }
         uploaded.raised
-    }
-
-    /// Follows the preview's remedy, if it takes the 28th for the end of February.
-    fn state_reading_day(&mut self, file: &[u8], answers: &[&str]) {
-        let notes = self.office.clone().import_sheet(file, answers).notes;
-        if notes.iter().any(|note| note.ends_with("--reading-day 28")) {
-            self.office.submit(Record::of_reading_day(28));
-            set_reading_day(&mut self.office, 28);
-        }
     }
 
     fn meter_id(&self, meter: usize) -> u32 {

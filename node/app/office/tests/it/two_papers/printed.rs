@@ -263,8 +263,9 @@ pub(crate) fn recalculate(document: &Document) -> Result<(), String> {
         agree("rate", *percent, (rate * 1e4).floor() / 100.0, 0.001)?;
         cost * percent / 100.0
     } else {
-        let it = sentence(&text, "The shared energy is provisional:").ok_or("no formula")?;
-        agree("cost", it[0], cost, 0.001)?;
+        sentence(&text, "The shared energy is provisional,").ok_or("not provisional")?;
+        let it = sentence(&text, "Your share:").ok_or("no formula")?;
+        agree("kWh", it[0], grid.iter().map(quantity).sum(), 0.002)?;
         cost * it[1] / 100.0
     };
     agree("share", share, calculated, 0.021)

@@ -73,7 +73,7 @@ pub fn preview(
 ) -> Markup {
     let is_in_menu = |question: &str| {
         sheet.is_some()
-            && ["column:", "row:", "header=", "date="]
+            && ["column:", "row:", "header=", "date=", "reading-day="]
                 .iter()
                 .any(|start| question.starts_with(start))
     };
@@ -125,6 +125,16 @@ fn settings(sheet: &BillingSheet, conversion: Option<&Conversion<'_>>, fields: &
         @if !sheet.has(SheetRole::Date) { label {
             (tr!("Date of the readings, if it differs"))
             input type="date" name="fill:date=YYYY-MM-DD" value=[answer("date=")] data-instant;
+        } }
+        @let days = conversion.map_or_default(Conversion::reading_days);
+        @if !days.is_empty() { label {
+            (tr!("When are the meters read?"))
+            select name="as:reading-day" data-instant {
+                option value="" {}
+                @for day in days {
+                    option value=(day.option) selected[day.is_chosen] { (day.label) }
+                }
+            }
         } }
         @if sheet.first_lines.len() > 1 { label {
             (tr!("Row of the headings"))

@@ -4,8 +4,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use wattle_client::api::{Flag, FlagKind};
-use wattle_formats::bill::LineKind;
+use wattle_formats::bill::{BilledMeter, LineKind};
 use wattle_formats::books::{Check, ImpossibleOutput, Reconciliation};
+use wattle_formats::record::GuessedEnergy;
 use wattle_formats::registration::{MeterId, MeterKind, Metering};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
@@ -13,6 +14,7 @@ use wattle_state::State;
 use wattle_state::billing::{Gap, MonthDraft, PeriodEnd};
 
 use crate::checks::energy_balance::Total;
+use crate::invoice::{has_long_estimates, is_negligible};
 
 /// A gap of this many intervals can hide a peak, so it needs the office's attention.
 const LONG_GAP: u64 = 4 * DeliveryInterval::PER_HOUR;
@@ -95,6 +97,30 @@ pub(super) fn flags(state: &State, draft: &MonthDraft, own: &Reconciliation) -> 
             .filter_map(|it| night_generation(state, draft, it)),
     );
     flags
+}
+
+/// What a bill's interval meters counted in gaps of more than an hour. A meter is left out if both
+/// its gaps and that energy are negligible.
+pub(super) fn guessed(state: &State, gaps: &[Gap], rows: &[BilledMeter]) -> Vec<GuessedEnergy> {
+    let mut meters = BTreeMap::<_, i64>::new();
+    for row in rows {
+        if row.is_deducted || row.estimated == 0 || state.billing.is_periodic(row.meter, row.last) {
+            continue;
+        }
+        let own = gaps.iter().filter(|gap| {
+            (gap.meter, gap.point) == (row.meter, row.point)
+                && length(gap) > DeliveryInterval::PER_HOUR
+        });
+        let energy = sum(&Vec::from_iter(own.map(|gap| gap.guessed)));
+        if has_long_estimates(row) || !is_negligible(energy.0.into(), row.energy.0.into()) {
+            *meters.entry(row.meter).or_default() += energy.0;
+        }
+    }
+    let guessed = |(meter, energy)| GuessedEnergy {
+        meter,
+        energy: WattHours(energy),
+    };
+    meters.into_iter().map(guessed).collect()
 }
 
 fn length(gap: &Gap) -> u64 {

@@ -3,9 +3,10 @@
 
 use wattle_client::api::{Fault, FaultCode, Registry, Status};
 use wattle_formats::registration::{MeterId, NodeId};
-use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_words::moment::{interval_text, minute_text};
 
+use crate::bands;
 use crate::checks::node::{CERTIFICATE_DAYS_MIN, FREE_BYTES_MIN, days_until, is_left_running};
 
 /// The longest normal delay in real time. With enough voters, sealing takes under a second, as does
@@ -75,6 +76,7 @@ pub fn of_registry(status: &Status, registry: &Registry) -> Vec<Fault> {
         market(registry),
         calendar(status, registry),
         spot_prices(status, registry),
+        approval(registry),
     ];
     all.into_iter().flatten().collect()
 }
@@ -133,17 +135,22 @@ pub(crate) fn market(registry: &Registry) -> Option<Fault> {
 
 /// Prices follow the holidays of this year, and from December those of the next are needed too.
 pub(crate) fn calendar(status: &Status, registry: &Registry) -> Option<Fault> {
-    let mut tariffs = registry.tariffs.iter();
-    tariffs.find(|it| it.by_calendar.is_some())?;
     let now = DeliveryInterval::containing(status.log_time_ms);
-    let today = LocalQuarter::of(now, status.utc_offset_minutes);
-    let is_signed = |year: &i64| {
+    let current = LocalMonth::of(now, status.utc_offset_minutes).0;
+    let last = (current + 1) / 12 * 12 + 11;
+    let is_missing = |month: &u32| {
         let mut calendars = registry.calendars.iter();
-        calendars.any(|calendar| i64::from(calendar.year) == *year)
+        let mut tariffs = bands::current(&registry.tariffs, now);
+        calendars.all(|calendar| u32::from(calendar.year) != month / 12)
+            && tariffs.any(|tariff| bands::has_holiday_prices(tariff, LocalMonth(*month)))
     };
-    let last = today.year + i64::from(today.month == 12);
-    let year = (today.year..=last).find(|year| !is_signed(year))?;
-    Some(Fault::new(FaultCode::CalendarMissing, None).about(year))
+    let month = (current..=last).find(is_missing)?;
+    Some(Fault::new(FaultCode::CalendarMissing, None).about(month / 12))
+}
+
+fn approval(registry: &Registry) -> Option<Fault> {
+    let month = registry.billing.as_ref()?.overdue_approval?;
+    Some(Fault::new(FaultCode::ApprovalOverdue, None).about(month))
 }
 
 pub(crate) fn spot_prices(status: &Status, registry: &Registry) -> Option<Fault> {
