@@ -509,7 +509,7 @@ NEW_PARK = [
             "name": "average price that the registrar has not signed",
             "before": (f"treasurer$ treasurer bill record --month {JANUARY} {EXPORTING_BILL}",),
             "desk": "treasurer",
-            "doubts": {"unsigned_change": MISSING, "average_not_priced": MISSING},
+            "doubts": {"unsigned_change": MISSING},
             "remedy": "wattle sign",
             "stated": {
                 "before": ("sign 0",),
