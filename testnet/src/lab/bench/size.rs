@@ -1,7 +1,8 @@
 //! What a park costs its nodes, with the default rules and certificates, across month closes.
 //!
 //! Readings arrive once a day, so that final settlement adjusts nearly every interval. The office
-//! asks for a draft and approves it on the 10th. At the end a node is killed and restarted.
+//! asks for a draft and approves it, by default on the 10th. At the end a node is killed and
+//! restarted.
 
 mod traffic;
 
@@ -31,9 +32,8 @@ use traffic::Traffic;
 use wattle_defaults::park::UTC_OFFSET_MINUTES as OFFSET;
 
 const DAY: u64 = DeliveryInterval::PER_DAY;
-/// Days from the end of a month to its approval, and to its close.
-const APPROVAL_DAYS: u64 = 9;
-const CLOSE_DAYS: u64 = APPROVAL_DAYS + 3;
+/// Days from a month's approval to its close.
+const LOCKED_DAYS: u64 = 3;
 const PREPAYMENT: Money = Money(TREASURY_AMOUNT_MAX / 4);
 /// Scales timeouts that are measured in park time.
 const SPEED: u32 = 10_000;
@@ -54,6 +54,11 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "N", default_value_t = 30,
         value_parser = clap::value_parser!(u64).range(1..=30))]
     first_month: u64,
+
+    /// Days from the end of a month to its approval
+    #[arg(long, value_name = "DAYS", default_value_t = 9,
+        value_parser = clap::value_parser!(u64).range(4..=170))]
+    approve_after: u64,
 
     /// Another build of wattle-testnet that runs the nodes
     #[arg(long, value_name = "FILE")]
@@ -154,7 +159,7 @@ pub(crate) fn measure(folder: &Path, tenants: u16, settings: &Settings) -> anyho
     let term = node.status()?.term;
     let mut month = first;
     for close in 0..settings.closes {
-        run.close(month)?;
+        run.close(month, settings.approve_after)?;
         if close == 0 {
             run.reports(month)?;
         }
@@ -205,7 +210,7 @@ impl Run<'_> {
     fn top_up(&mut self, month: LocalMonth) -> anyhow::Result<()> {
         for place in 0..self.figures.tenants {
             let participant = participant_id(place.into());
-            let amount = Money(PREPAYMENT.0 - self.office.balance(participant)?.balance.0);
+            let amount = Money(PREPAYMENT.0 - self.office.balance(participant)?.available.0);
             if amount > Money(0) {
                 let reference = format!("prepayment {month}");
                 let deposit = Action::Deposit {
@@ -220,15 +225,14 @@ impl Run<'_> {
     }
 
     /// Runs until the month of `first` is closed.
-    fn close(&mut self, first: DeliveryInterval) -> anyhow::Result<()> {
+    fn close(&mut self, first: DeliveryInterval, approve_after: u64) -> anyhow::Result<()> {
         let month = LocalMonth::of(first, OFFSET);
-        let end = first.last_of_month(OFFSET).next();
-        self.top_up(month)?;
+        let approval = first.last_of_month(OFFSET).next().plus(approve_after * DAY);
         let mut memory = 0;
-        while self.today <= end.plus(CLOSE_DAYS * DAY) {
+        while self.today <= approval.plus(LOCKED_DAYS * DAY) {
             self.day()?;
             memory = memory.max(megabytes(self.node.memory_kb())?);
-            if self.today == end.plus(APPROVAL_DAYS * DAY) {
+            if self.today == approval {
                 self.approve(month)?;
             }
         }
@@ -256,6 +260,11 @@ impl Run<'_> {
 
     fn day(&mut self) -> anyhow::Result<()> {
         let day = self.today;
+        let month = LocalMonth::of(day, OFFSET);
+        if self.figures.days == 0 || month != LocalMonth::of(day.minus(DAY), OFFSET) {
+            self.top_up(month)?;
+        }
+
         self.today = day.plus(DAY);
         let now = self.today.start().plus_millis(60_000);
         self.park.advance_to(now)?;
