@@ -323,7 +323,12 @@ fn meter_cells(row: &ConvertedRow<'_>, mode: ReadMode, conversion: &Conversion<'
             .flat_map(|it| opening_cells(it, has_windows)),
     );
     if is_successor {
-        cells.insert("from", park.time(row.answers.from.unwrap_or(period.first)));
+        // The leaver's row, if the sheet has one, was read at the handover.
+        let read_at = |row| registers::closing_time(row, period, park);
+        let rows = conversion.rows.iter().filter(|it| it.meter == row.meter);
+        let left = rows.map(read_at).filter(|at| *at < read_at(row)).max();
+        let from = row.answers.from.or(left).unwrap_or(period.first);
+        cells.insert("from", park.time(from));
     }
     cells
 }

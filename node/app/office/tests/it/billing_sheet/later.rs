@@ -123,6 +123,20 @@ fn two_rows_of_one_meter_divide_the_month_at_the_handover() {
 }
 
 #[test]
+fn successor_starts_on_the_date_of_the_leavers_row() {
+    let mut office = december();
+    let october = office.bills("2026-10");
+    let file = "租户,表号,上月读数,本月读数,单价,抄表日期\n铸件厂,K1,1100,2100,0.9,2026-11-30\n\
+        包装厂,K2,500,700,0.9,2026-11-11\n面馆,K2,700,1100,1.0,2026-11-30\n";
+    office.upload_sheet(file, &["row:面馆=successor"]);
+    assert_eq!(office.bills("2026-10")[..2], october);
+    assert_eq!(
+        office.bills("2026-11"),
+        ["铸件厂 900.00", "包装厂 180.00", "面馆 400.00"]
+    );
+}
+
+#[test]
 fn corrected_sheet_replaces_a_ratio_an_opening_register_and_a_price() {
     let mut office = park();
     let file =
