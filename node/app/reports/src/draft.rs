@@ -186,7 +186,7 @@ impl<'a> DraftReport<'a> {
         if let [position] = self.positions {
             for own in &self.month.bills {
                 document.heading(self.name(own.bill.participant));
-                document.table(lines(&own.bill));
+                document.table(lines(&own.bill, self.month.share.is_some()));
             }
             document.push(Block::Figures(position_figures(position)));
         } else {
@@ -364,8 +364,8 @@ pub fn calculated(time: Timestamp, offset: i16) -> String {
     )
 }
 
-/// The lines and total of one bill.
-pub fn lines(bill: &Bill) -> Table {
+/// The lines and total of one bill, whose loss uplift `is_shared` energy or else a fixed rate.
+pub fn lines(bill: &Bill, is_shared: bool) -> Table {
     let mut table = Table::new(&[
         &bill.month.to_string(),
         &tr!(">kWh"),
@@ -379,7 +379,11 @@ pub fn lines(bill: &Bill) -> Table {
             line.price.map(shown::price),
             Some(shown::yuan(line.amount.0.into())),
         ];
-        table.labeled(line_name(line.kind), cells.map(Option::unwrap_or_default));
+        let name = match line.kind {
+            LineKind::Losses if is_shared => tr!("Shared energy"),
+            kind => line_name(kind),
+        };
+        table.labeled(name, cells.map(Option::unwrap_or_default));
     }
     table.rule();
     table.row([

@@ -234,7 +234,7 @@ fn total(bill: &Bill, has_refund: bool) -> f64 {
 
 fn describe(bill: &Bill) -> String {
     let mut text = Vec::new();
-    wattle_reports::draft::lines(bill)
+    wattle_reports::draft::lines(bill, false)
         .write(&mut text, "")
         .unwrap();
     String::from_utf8(text).unwrap()
