@@ -55,8 +55,8 @@ pub(crate) fn run(
             online(&mut |park, _| draft::withdraw(*month, park, output))
         }
         BillingCommand::Documents(command) => documents::run(command, settings, output),
-        BillingCommand::Closing { who, format } => {
-            online(&mut |park, registry| draft::closing(who, *format, park, registry, output))
+        BillingCommand::Closing { who, format, yes } => {
+            online(&mut |park, registry| draft::closing(who, *format, *yes, park, registry, output))
         }
         BillingCommand::Note(command) => {
             online(&mut |park, registry| note::run(command, park, registry, output))

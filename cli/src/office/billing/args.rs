@@ -13,6 +13,7 @@ use crate::shared::arguments::time_argument::Moment;
 use crate::shared::changes::review::Consent;
 use crate::shared::changes::review::ReviewArgs;
 use crate::shared::client::park::WhoArgs;
+use crate::shared::terminal::doubts::Yes;
 use crate::shared::terminal::output::{PageFormat, ReportFormat};
 
 #[derive(Debug, Subcommand)]
@@ -51,6 +52,8 @@ pub(crate) enum BillingCommand {
         /// Output format
         #[arg(long, value_enum, default_value_t = PageFormat::Text)]
         format: PageFormat,
+        #[command(flatten)]
+        yes: Yes,
     },
     /// Issue, list and reverse debit and credit notes
     #[command(subcommand)]

@@ -12,13 +12,14 @@ use wattle_formats::books::{Reconciliation, ResaleLimit};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::record::{Audience, Record};
+use wattle_formats::registration::{ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
 use wattle_office::bills::fingerprint;
-use wattle_office::plan::DoubtKind;
 use wattle_office::plan::approval::{self, Review, Unsigned, Warning};
 use wattle_office::plan::documents::Detail;
 use wattle_office::plan::gap_profile::GapProfiles;
+use wattle_office::plan::{Doubt, DoubtKind};
 use wattle_office::plan::{pass_on, shared_energy};
 use wattle_office::records::{ParkBooks, Proposal, Rehearsed, registry_of};
 use wattle_reports::checks::billing::stage;
@@ -41,6 +42,7 @@ use crate::shared::client::records::{if_available, with_records};
 use crate::shared::client::restore::bills;
 use crate::shared::exports::verified;
 use crate::shared::files::settings::Settings;
+use crate::shared::terminal::doubts::Yes;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::{Output, PageFormat, ReportFormat, details_hint};
 use crate::shared::terminal::question;
@@ -406,12 +408,15 @@ pub(super) fn withdraw(
 pub(super) fn closing(
     who: &WhoArgs,
     format: PageFormat,
+    yes: Yes,
     park: &Park<'_>,
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     output.check_format(format != PageFormat::Text)?;
-    let (client, participant) = park.private_with(park.reader_key()?, who)?;
+    let key = park.reader_key()?;
+    let is_office = [Role::Registrar, Role::Treasurer].contains(&park.role_of(&key.public())?);
+    let (client, participant) = park.private_with(key, who)?;
     let draft = client.draft(Some(participant))?.ok_or_else(no_draft)?;
     let closing = Closing::new(&draft, participant, registry, park.offset())
         .ok_or_else(no_draft)?
@@ -419,6 +424,10 @@ pub(super) fn closing(
     let office = park.office(registry);
     for month in &draft.months {
         approval::check_stated(month, Some(participant), office)?;
+    }
+    if is_office {
+        output.doubts = closing_doubts(&client, participant, park, office)?;
+        yes.confirm(&output.doubts, Some(park.settings))?;
     }
 
     let customer = accounts::customer(&client, participant, office)?;
@@ -436,6 +445,22 @@ pub(super) fn closing(
     });
     let bills = bills.collect::<Result<Vec<_>, _>>()?;
     output.document(&closing, &closing.document(&bills), format)
+}
+
+/// The approval's checks need the whole park's draft, which only the office can read.
+fn closing_doubts(
+    client: &Client,
+    tenant: ParticipantId,
+    park: &Park<'_>,
+    office: wattle_office::Park<'_>,
+) -> Result<Vec<Doubt>, Failure> {
+    let mut doubts = Vec::new();
+    for month in &client.draft(None)?.ok_or_else(no_draft)?.months {
+        let reconciled = client.reconciliation(month.status.month)?;
+        let reconciled = with_own_limit(reconciled, park.settings)?;
+        doubts.extend(approval::closing_doubts(month, reconciled, tenant, office));
+    }
+    Ok(doubts)
 }
 
 fn select(draft: &Draft, month: Option<LocalMonth>) -> Result<&DraftMonth, Failure> {

@@ -4,6 +4,7 @@ mod notices;
 mod prices;
 mod problems;
 
+pub use notices::closing_doubts;
 pub(crate) use notices::notice_doubts;
 pub use prices::{check_stated, price_remarks};
 pub use problems::{Unsigned, problems};
@@ -105,6 +106,16 @@ pub fn input_remarks(
             remarks.push(problem.text.clone());
         }
     }
+
+    let measured = draft.share.map(|it| it.shared.month);
+    let earlier = measured.filter(|month| *month != draft.status.month);
+    remarks.extend(earlier.map(|month| {
+        tr!(
+            "The shared energy is provisional, at the rate measured for {}. The bill settles any \
+             difference.",
+            month
+        )
+    }));
     remarks
 }
 

@@ -66,7 +66,8 @@ impl Notices {
         if !status.approved {
             approval::check_stated(month, None, park)?;
             let reconciled = copy.reconcile(&proposal.months.drafts).pop();
-            doubts = approval::notice_doubts(month.clone(), reconciled, &withheld, requests, park);
+            let is_asked = |id| !withheld.contains_key(&id);
+            doubts = approval::notice_doubts(month.clone(), reconciled, &is_asked, requests, park);
             check_facts(&doubts)?;
         }
         Ok(Notices {

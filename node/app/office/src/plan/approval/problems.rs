@@ -242,7 +242,7 @@ pub fn problems(
     for group in all.iter_mut().filter(|it| it.overrides.len() > 1) {
         group.text = tr!(
             "{0}, and {1} more like it",
-            group.text,
+            group.text.trim_end_matches(['.', '。']),
             group.overrides.len() - 1
         );
     }
