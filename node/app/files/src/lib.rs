@@ -21,6 +21,7 @@
 //! # What this crate does not do
 //! It opens no files, knows no park and signs nothing. It fills gaps only on request.
 
+#![cfg_attr(target_arch = "wasm32", allow(dead_code))]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod answer;
@@ -70,6 +71,7 @@ mod table;
 mod text;
 mod weather;
 mod words;
+#[cfg_attr(target_arch = "wasm32", path = "without_workbooks.rs")]
 mod workbook;
 
 use std::ops::Range;

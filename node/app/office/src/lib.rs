@@ -44,6 +44,7 @@ pub mod review;
 pub mod upload;
 pub mod utility_bill;
 pub mod values;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod xlsx;
 
 pub use fields::Fields;
