@@ -36,6 +36,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::points::Points;
 use wattle_market::trace::Stock;
 use wattle_market::units::WattHours;
+use wattle_office::records::reconcile_unapproved;
 use wattle_state::State;
 use wattle_state::ledger::Ledger;
 use wattle_verify::collector::MonthCollector;
@@ -213,7 +214,7 @@ impl Collector {
         accounts.factor_mg = reconciled.last().and_then(Reconciliation::factor_mg);
         parts.push((IMPORTS.to_owned(), pack(&imports)));
         parts.push((ACCOUNTS.to_owned(), pack(&accounts)));
-        parts.extend(self.reconciled_parts(reconciled, state));
+        parts.extend(self.reconciled_parts(reconciled, ledger));
         let (assets, inventory) = assets.list(state, self.identifiers.retractions());
         let summary = Summary {
             ledger: ledger.genesis().park(),
@@ -244,8 +245,9 @@ impl Collector {
     fn reconciled_parts(
         &self,
         mut months: Vec<Reconciliation>,
-        state: &State,
+        ledger: &Ledger,
     ) -> [(String, Vec<u8>); 4] {
+        let state = ledger.state();
         let participants = Vec::from_iter(
             state
                 .registry
@@ -253,8 +255,8 @@ impl Collector {
                 .iter()
                 .map(|(_, it)| it.clone()),
         );
-        let overdue = self.months.draft_overdue(state);
-        let overdue = self.months.reconcile_overdue(&overdue, &table_month);
+        let judge = |months| reconcile_unapproved(ledger, &self.months.books, months);
+        let overdue = self.months.overdue(state).map_or_default(judge);
         let excess = ParkExcess {
             drafted: overdue.iter().map(|it| it.month).collect(),
             months: months

@@ -21,6 +21,7 @@ use crate::{figures, recovery, succession};
 use wattle_defaults::published::table_month;
 use wattle_formats::books::{OfficeReadings, Reconciliation, ResaleLimit};
 use wattle_formats::identifier::Retraction;
+use wattle_office::records::reconcile_unapproved;
 use wattle_reports::overcharge::PeriodExcess;
 use wattle_reports::solar::PeriodGreen;
 use wattle_words::moment;
@@ -126,7 +127,11 @@ impl<'a> Verdict<'a> {
             coverage.restated_factors = known.restated_factors;
         }
         let reconciliations = if holds {
-            summary.reconcile(&table_month)
+            let mut all = summary.reconcile(&table_month);
+            if let Some((ledger, months)) = summary.overdue() {
+                all.extend(reconcile_unapproved(ledger, &summary.months.books, months));
+            }
+            all
         } else {
             Vec::new()
         };
@@ -405,6 +410,7 @@ pub fn is_empty_month(report: &Report, month: Option<LocalMonth>) -> bool {
         && !report.summary.has_left_out
         && report.summary.intervals.is_empty()
         && report.summary.held.is_empty()
+        && report.summary.overdue().is_none()
         && report.summary.reconcile(&table_month).is_empty()
 }
 

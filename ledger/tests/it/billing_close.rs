@@ -6,16 +6,15 @@ use crate::it::billed::{
 use crate::it::park::{ALICE, BOB, Park, REGISTRAR, TREASURER, order, point};
 use wattle_formats::bill::LineKind::*;
 use wattle_formats::bill::{Note, NoteLine};
-use wattle_formats::books::{OverchargeObstacle, Reconciliation};
 use wattle_formats::derived::BillingFact;
 use wattle_formats::edition::LONG_WAIT;
 use wattle_formats::event::Action;
 use wattle_formats::event::OrderItem;
 use wattle_formats::hash::Hash;
-use wattle_formats::record::SharingRule;
 use wattle_formats::registration::Registration;
 use wattle_formats::registration::{MeterId, ParticipantId, Point, Role, RuleSet};
 use wattle_market::grid_bill::GridTerms;
+use wattle_market::interval::LocalMonth;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::resale::{AveragePricing, BillingTerms};
@@ -152,41 +151,23 @@ fn edition_11_leaves_a_month_that_locked_without_approval_on_its_course() {
 }
 
 #[test]
-fn verifier_judges_a_month_from_its_draft_31_days_after_its_end() {
+fn verifier_finds_a_month_overdue_31_days_after_its_end() {
     let mut park = Park::billing_park();
     park.accept(REGISTRAR, Action::SetEdition(LONG_WAIT));
     bob_uses_960_kwh(&mut park);
-    // The utility charged 0.50 for each of Bob's kWh, for which he would pay 0.80.
-    park.accept(TREASURER, utility_bill(960, fen(48_000)));
-    let judged = |park: &mut Park| {
+    let overdue = |park: &mut Park| {
         park.advance_to(park.now.plus_millis(900_000));
         let folder = tempfile::tempdir().unwrap();
         park.export(folder.path());
         let export = wattle_verify::directory::Directory::new(folder.path());
         let report = wattle_verify::verify(&export, &park.ledger.genesis().policy(), &mut |_| {});
-        report.summary.reconcile(&|_| None)
+        report.summary.overdue().map(|(_, months)| months)
     };
 
     park.elapse(32 * DAY - 2);
-    assert!(judged(&mut park).is_empty());
+    assert_eq!(overdue(&mut park), None);
     park.elapse(32 * DAY);
-    let [july] = &judged(&mut park)[..] else {
-        panic!("only July is overdue")
-    };
-    assert!(july.is_draft);
-    assert_eq!(
-        july.overcharge.as_ref().unwrap().excess,
-        Some(fen(76_800 - 52_800))
-    );
-
-    // With unsigned shared energy, that is only a lower bound, and no month is cleared.
-    let lacks_share = |month: &Reconciliation| {
-        let obstacles = &month.overcharge.as_ref().unwrap().obstacles;
-        obstacles.contains(&OverchargeObstacle::SharedEnergy)
-    };
-    assert!(!lacks_share(july));
-    park.accept(REGISTRAR, SharingRule::new(JULY, Vec::new(), true).action());
-    assert!(lacks_share(&judged(&mut park)[0]));
+    assert_eq!(overdue(&mut park), Some(JULY..LocalMonth(JULY.0 + 1)));
 }
 
 #[test]

@@ -3,13 +3,12 @@
 
 use bincode::{Decode, Encode};
 use std::collections::BTreeMap;
-use wattle_formats::books::{
-    Books, OverchargeObstacle, Reconciliation, ReconciliationInputs, TableMonth,
-};
+use std::ops::Range;
+use wattle_formats::books::{Books, Reconciliation, ReconciliationInputs, TableMonth};
 use wattle_formats::limits::CLOSE_DUE_MS;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_state::State;
-use wattle_state::billing::{MonthDraft, MonthStatus};
+use wattle_state::billing::MonthStatus;
 
 use crate::coverage::CompleteFrom;
 
@@ -23,13 +22,6 @@ pub struct MonthCollector {
     whole_from: DeliveryInterval,
     /// When the latest month closed, if a verification has read that.
     pub(crate) closed_at: Option<Timestamp>,
-}
-
-/// The drafts of the months that have not closed 31 days after their end.
-#[derive(Debug, Clone, Default)]
-pub struct OverdueMonths {
-    drafts: Vec<MonthDraft>,
-    inputs: ReconciliationInputs,
 }
 
 impl MonthCollector {
@@ -68,44 +60,16 @@ impl MonthCollector {
         books.unexplained_entries(&inputs)
     }
 
-    /// Drafts the overdue months of the observed `state`, so that withholding an approval hides
-    /// nothing.
-    pub fn draft_overdue(&self, state: &State) -> OverdueMonths {
+    /// The months that have not closed 31 days after their end, and that were read from their
+    /// start. They are judged from their drafts, so that withholding an approval hides nothing.
+    pub fn overdue(&self, state: &State) -> Option<Range<LocalMonth>> {
+        let offset = state.registry.utc_offset_minutes();
         let limit = DeliveryInterval::containing(state.clock().time.minus_millis(CLOSE_DUE_MS));
-        let due = LocalMonth::of(limit, state.registry.utc_offset_minutes());
-        if !can_draft(state) || state.oldest_open_month() >= Some(due) {
-            return OverdueMonths::default();
+        let mut first = state.oldest_open_month().filter(|_| can_draft(state))?;
+        if state.billing.open() < self.whole_from {
+            first = LocalMonth(LocalMonth::of(self.whole_from.minus(1), offset).0 + 1);
         }
-
-        let drafts = state
-            .clone()
-            .into_draft_through(LocalMonth(due.0 - 1))
-            .months;
-        let mut inputs = self.inputs.clone();
-        state.observe(&mut inputs, &self.books, &drafts);
-        OverdueMonths { drafts, inputs }
-    }
-
-    /// Reconciles those of them that were read from their start.
-    pub fn reconcile_overdue(
-        &self,
-        OverdueMonths { drafts, inputs }: &OverdueMonths,
-        table_month: TableMonth<'_>,
-    ) -> Vec<Reconciliation> {
-        let Some(whole) = drafts.iter().find(|draft| draft.first >= self.whole_from) else {
-            return Vec::new();
-        };
-        let facts = drafts.iter().map(|draft| (draft.month, &draft.facts[..]));
-        let mut months = self.books.reconcile_drafts(facts, inputs, table_month);
-        months.retain(|it| it.month >= whole.month);
-        for month in &mut months {
-            if let Some(verdict) = &mut month.overcharge
-                && self.books.lacks_sharing_rate(month.month)
-            {
-                verdict.add_obstacle(OverchargeObstacle::SharedEnergy);
-            }
-        }
-        months
+        Some(first..LocalMonth::of(limit, offset)).filter(|months| !months.is_empty())
     }
 
     /// Reconciles one or all of the closed months that were read from their start.

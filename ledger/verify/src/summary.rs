@@ -5,7 +5,7 @@
 mod months;
 mod period;
 
-use crate::collector::{MonthCollector, OverdueMonths};
+use crate::collector::MonthCollector;
 use crate::coverage::{CompleteFrom, Coverage};
 use crate::replay::Leaf;
 use serde::Serialize;
@@ -30,6 +30,7 @@ use wattle_market::point::PointId;
 use wattle_market::settlement::{Account, PostingKind};
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_ordered::Map;
+use wattle_state::ledger::Ledger;
 
 /// Sums over a log. Energies in Wh, money in nano-yuan.
 #[derive(Debug, Clone, Default, Serialize)]
@@ -98,8 +99,9 @@ pub struct Summary {
     /// The closed months, whose true-ups and notes restate the totals.
     #[serde(skip)]
     pub months: MonthCollector,
+    /// The verified ledger, if it has overdue months.
     #[serde(skip)]
-    pub(crate) overdue: OverdueMonths,
+    pub(crate) overdue_ledger: Option<Ledger>,
     /// Whether the export is a cut, and so may end before a month's notes.
     #[serde(skip)]
     pub(crate) is_cut: bool,

@@ -132,7 +132,8 @@ pub(crate) fn walk(
             let ledger = readers.replay.finish().into_ledger();
             readers.summary.restate();
             readers.summary.months.observe(ledger.state());
-            readers.summary.overdue = readers.summary.months.draft_overdue(ledger.state());
+            let overdue = readers.summary.months.overdue(ledger.state());
+            readers.summary.overdue_ledger = overdue.map(|_| ledger.clone());
             for event in readers
                 .summary
                 .months

@@ -1,5 +1,7 @@
 //! The reconciliations and retracted identifiers of the summed period.
 
+use std::ops::Range;
+
 use super::Summary;
 use crate::collector::MonthCollector;
 use crate::coverage::CompleteFrom;
@@ -7,6 +9,7 @@ use wattle_formats::books::{OfficeReadings, OverchargeObstacle, Reconciliation, 
 use wattle_formats::identifier::Retraction;
 use wattle_market::interval::LocalMonth;
 use wattle_state::State;
+use wattle_state::ledger::Ledger;
 
 /// The checkpoint with which a monthly cut ends follows the close within this time.
 const CHECKPOINT_DELAY_MS: u64 = 60_000;
@@ -20,7 +23,7 @@ impl Summary {
     }
 
     /// Reconciles the closed months of the period that were read from their start, in this
-    /// verification or in those that it resumes, and then the drafts of its overdue months.
+    /// verification or in those that it resumes.
     pub fn reconcile(&self, table_month: TableMonth<'_>) -> Vec<Reconciliation> {
         let mut months = self.months.reconcile(table_month, self.month);
         // The cut of a park's first month starts at the genesis, so only its end shows what it is.
@@ -41,12 +44,19 @@ impl Summary {
                 .iter_mut()
                 .for_each(|verdict| verdict.add_obstacle(OverchargeObstacle::Cut));
         }
-
-        // A cut ends with its own month, whatever the state of the next ones.
-        let overdue = self.months.reconcile_overdue(&self.overdue, table_month);
-        let is_wanted = |month| !self.is_cut && self.month.is_none_or(|only| only == month);
-        months.extend(overdue.into_iter().filter(|it| is_wanted(it.month)));
         months
+    }
+
+    /// The period's [overdue](MonthCollector::overdue) months, and the ledger that drafts them.
+    /// A cut ends with its own month, whatever the state of the next ones.
+    pub fn overdue(&self) -> Option<(&Ledger, Range<LocalMonth>)> {
+        let ledger = self.overdue_ledger.as_ref().filter(|_| !self.is_cut)?;
+        let months = self.months.overdue(ledger.state())?;
+        match self.month {
+            Some(only) if months.contains(&only) => Some((ledger, only..LocalMonth(only.0 + 1))),
+            Some(_) => None,
+            None => Some((ledger, months)),
+        }
     }
 
     /// The landlord's registered company name, if the verified entries have it.

@@ -9,6 +9,7 @@ mod registry;
 mod rehearsed;
 mod status;
 mod trial;
+mod unapproved;
 
 pub use bill_check::reconcile_drafts;
 pub use changes::{ChangeInputs, ChangeLog, WEIGHTED_MONTHS};
@@ -20,6 +21,7 @@ pub use rehearsed::{ParkBooks, Rehearsed};
 pub(crate) use rehearsed::{books_of, registry_after};
 pub use status::status_of;
 pub use trial::{Drafting, trial};
+pub use unapproved::reconcile_unapproved;
 
 use std::sync::Mutex;
 

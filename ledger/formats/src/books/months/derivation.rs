@@ -58,7 +58,7 @@ pub(super) struct Derivation {
     users: BTreeMap<TariffId, BTreeSet<PointId>>,
     leases: BTreeMap<PointId, Versions<Option<Lease>>>,
     /// The formulas that were recorded before any point had their tariff.
-    formulas: BTreeMap<TariffId, AveragePrice>,
+    pub(super) formulas: BTreeMap<TariffId, AveragePrice>,
     utility_bills: BTreeMap<LocalMonth, UtilityBill>,
     /// The utility's payment for each month's exports. The ledger's state keeps only one year.
     pub(super) export_credits: BTreeMap<LocalMonth, Money>,

@@ -1,7 +1,8 @@
 //! The office's records of shared energy, as the books keep them.
 
 use super::Books;
-use crate::record::{LossBalance, SharedEnergy};
+use crate::event::Action;
+use crate::record::{AveragePrice, LossBalance, SharedEnergy, SharingRule, UtilityLines};
 use bincode::de::Decoder;
 use bincode::enc::Encoder;
 use bincode::error::{DecodeError, EncodeError};
@@ -42,6 +43,19 @@ impl<Context> Decode<Context> for SharingRecords {
 bincode::impl_borrow_decode!(SharingRecords);
 
 impl Books {
+    /// The office's records from which an approval derives shared energy and average prices.
+    pub fn approval_inputs(&self) -> Vec<Action> {
+        let derivation = &self.history.derivation;
+        let sharing = &self.history.sharing;
+
+        let mut all = Vec::from_iter(derivation.sharing_rules.iter().map(SharingRule::action));
+        all.extend(sharing.calculations.values().map(SharedEnergy::action));
+        all.extend(sharing.balances.values().map(LossBalance::action));
+        all.extend(self.utility.latest.values().map(UtilityLines::action));
+        all.extend(derivation.formulas.values().map(AveragePrice::action));
+        all
+    }
+
     /// Reads calculations of shared energy, for a caller who does not pass the log's events. One
     /// that follows its month's close changed no bill, and is ignored.
     pub fn read_shared_energy(&mut self, all: impl IntoIterator<Item = SharedEnergy>) {

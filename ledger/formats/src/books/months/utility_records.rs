@@ -10,7 +10,7 @@ use wattle_market::units::Price;
 
 #[derive(Debug, Clone, Default, Encode, Decode)]
 pub(super) struct UtilityRecords {
-    latest: BTreeMap<LocalMonth, UtilityLines>,
+    pub(super) latest: BTreeMap<LocalMonth, UtilityLines>,
     /// What each locked or closed month had when its inputs were frozen.
     frozen: BTreeMap<LocalMonth, Option<UtilityLines>>,
 }

@@ -95,8 +95,6 @@ pub enum OverchargeObstacle {
     ImpossibleOutput,
     /// The meter of a tenant who pays a fee was not read, so its energy is unknown.
     UnreadMeter,
-    /// The month is judged from its draft, to which the approval will add shared energy.
-    SharedEnergy,
 }
 
 /// The part of a month's figures that rests on solar energy which was billed as grid energy. The

@@ -37,7 +37,13 @@ pub fn due(park: Park<'_>, records: &dyn Records) -> Vec<Derived> {
     due_since(None, park, records)
 }
 
-/// The same for a copy of the ledger on which some actions were performed since `before`.
+/// The average prices among them.
+pub(crate) fn due_prices(park: Park<'_>, records: &dyn Records) -> Vec<Derived> {
+    let open = first_unlocked(park, records);
+    open.map_or(Vec::new(), |(status, _)| average_prices(&status, park))
+}
+
+/// All that are due on a copy of the ledger on which some actions were performed since `before`.
 pub(crate) fn due_since(
     before: Option<&Registry>,
     park: Park<'_>,

@@ -357,7 +357,7 @@ fn unread_text(point: PointId) -> String {
     )
 }
 
-/// The actions that bring a month's loss uplift up to date with its shared energy, if any do.
+/// The actions that bring an open month's loss uplift up to date with its shared energy, if any do.
 pub(crate) fn outdated(
     draft: &DraftMonth,
     reconciliation: &Reconciliation,
@@ -374,10 +374,6 @@ pub(crate) fn update(
     park: Park<'_>,
 ) -> Option<Derived> {
     let month = draft.status.month;
-    if draft.status.state != MonthState::Open {
-        return None;
-    }
-
     let terms = terms_at(draft.status.last, park);
     let recorded = park.registry.shared_energy_of(month);
     let applied = applied_in(&draft.status, park);

@@ -15,10 +15,10 @@ use wattle_state::billing::{self, MonthDraft, PeriodEnd};
 use wattle_state::ledger::Ledger;
 
 use super::Rehearsed;
-use crate::Park;
-use crate::plan::derive;
+use crate::plan::derive::{self, Derived};
 use crate::plan::gap_profile::GapProfiles;
 use crate::plan::shared_energy::{self, Awaited, Sharing};
+use crate::{Park, Records};
 
 /// The drafts of the unclosed months.
 #[derive(Debug)]
@@ -62,7 +62,7 @@ impl Proposal {
     /// needed only for new profiles and for a new measurement of the shared energy.
     pub fn of(copy: &mut Rehearsed<'_>, drafter: Drafter<'_>) -> Proposal {
         let forecast = forecast_share(copy);
-        Proposal::measuring(copy, forecast, Awaited::AllMeters, drafter)
+        Proposal::measuring(copy, derive::due, forecast, Awaited::AllMeters, drafter)
     }
 
     /// The oldest open month, as it will be when it has ended.
@@ -75,13 +75,14 @@ impl Proposal {
         copy.run_past(status.last.last_of_month(copy.park().offset()));
 
         let drafter: Drafter<'_> = &mut |state| state.clone().into_draft_through(status.month);
-        let mut proposal = Proposal::measuring(copy, None, awaited, drafter);
+        let mut proposal = Proposal::measuring(copy, derive::due, None, awaited, drafter);
         proposal.draft.calculated_ms = time;
         proposal
     }
 
-    fn measuring(
+    pub(super) fn measuring(
         copy: &mut Rehearsed<'_>,
+        derived: fn(Park<'_>, &dyn Records) -> Vec<Derived>,
         forecast: Option<DraftShare>,
         awaited: Awaited,
         drafter: Drafter<'_>,
@@ -93,10 +94,10 @@ impl Proposal {
             (draft::review(copy.state(), &drafted, log), drafted.months)
         };
 
-        let due = derive::due(copy.park(), &copy.records());
+        let due = derived(copy.park(), &copy.records());
         copy.perform(due.iter().flat_map(|it| &it.actions));
-        let mut latest = forecast.map(|it| it.shared).or(latest_share(copy.park()));
-        assume_rate(copy, latest);
+        let latest = forecast.map(|it| it.shared).or(latest_share(copy.park()));
+        assume_rate(copy, latest, &|it| it.state == MonthState::Running);
         let (mut draft, mut drafts) = calculate(copy);
 
         let profiles = GapProfiles::of(&draft.months, &[], copy.park(), &copy.records()).due;
@@ -104,31 +105,44 @@ impl Proposal {
             (draft, drafts) = calculate(copy);
         }
 
-        let mut measured = None;
-        let mut own = forecast;
-        let open = draft.months.first();
-        if let Some(open) = open.filter(|it| it.status.state == MonthState::Open) {
-            measured = measure(copy, open, &drafts, awaited);
-            own = measured
-                .as_ref()
-                .map(|it| it.of_draft(open, awaited, copy.park()));
-            let update = shared_energy::update(open, measured.as_ref(), copy.park());
-            let is_updated = copy.perform(update.iter().flat_map(|it| &it.actions));
-            latest = latest_share(copy.park());
-            if assume_rate(copy, latest) | is_updated {
-                (draft, drafts) = calculate(copy);
+        // A measurement does not depend on any rate, so one draft serves all months.
+        let before = copy.actions.len();
+        let mut shares = Vec::from_iter(forecast);
+        let mut is_share_measured = false;
+        for month in &draft.months {
+            let is_open = month.status.state == MonthState::Open;
+            if !is_open && month.status.state != MonthState::Waiting {
+                continue;
             }
+
+            let sharing = measure(copy, month, &drafts, awaited);
+            let is_measured = sharing.as_ref().is_some_and(|it| it.is_measured);
+            if !is_open && !is_measured {
+                break;
+            }
+            is_share_measured |= is_open && is_measured;
+            let share = sharing.as_ref();
+            shares.extend(share.map(|it| it.of_draft(month, awaited, copy.park())));
+            let update = shared_energy::update(month, share, copy.park());
+            copy.perform(update.iter().flat_map(|it| &it.actions));
+        }
+
+        let own = |month| shares.iter().find(|it| it.shared.month == month).copied();
+        let latest = forecast.map(|it| it.shared).or(latest_share(copy.park()));
+        assume_rate(copy, latest, &|it| own(it.month).is_none());
+        if copy.actions.len() > before {
+            (draft, drafts) = calculate(copy);
         }
 
         for month in &mut draft.months {
-            let own = own.filter(|it| it.shared.month == month.status.month);
-            month.share = own.or_else(|| share_of(&month.status, latest, copy.park()));
+            let status = &month.status;
+            month.share = own(status.month).or_else(|| share_of(status, latest, copy.park()));
         }
         let assumed = copy.actions[known..].to_vec();
         Proposal {
             draft,
             months: ProposedMonths { drafts, assumed },
-            is_share_measured: measured.is_some_and(|it| it.is_measured),
+            is_share_measured,
         }
     }
 }
@@ -175,23 +189,25 @@ fn latest_share(park: Park<'_>) -> Option<SharedEnergy> {
         .max_by_key(|it| it.month)
 }
 
-/// Whether a month shares energy that cannot be measured yet.
+/// Whether a month shares energy, but cannot be approved yet.
 fn awaits_measurement(status: &UnclosedMonth, park: Park<'_>) -> bool {
     matches!(status.state, MonthState::Running | MonthState::Waiting)
         && shared_energy::shares(status, park)
 }
 
-/// Gives such months the latest rate. Returns whether that changes any.
-fn assume_rate(copy: &mut Rehearsed<'_>, latest: Option<SharedEnergy>) -> bool {
-    let Some(latest) = latest else { return false };
-    let mut is_changed = false;
+/// Gives some of those months the latest rate.
+fn assume_rate(
+    copy: &mut Rehearsed<'_>,
+    latest: Option<SharedEnergy>,
+    is_meant: &dyn Fn(&UnclosedMonth) -> bool,
+) {
+    let Some(latest) = latest else { return };
     for status in draft::unclosed_months(copy.state()) {
-        if awaits_measurement(&status, copy.park()) {
+        if is_meant(&status) && awaits_measurement(&status, copy.park()) {
             let actions = shared_energy::set_rate(&status, latest.rate_bp(), copy.park());
-            is_changed |= copy.perform(&actions);
+            copy.perform(&actions);
         }
     }
-    is_changed
 }
 
 /// The share of a month that this proposal has not measured.

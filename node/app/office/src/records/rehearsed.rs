@@ -71,7 +71,8 @@ impl<'a> Rehearsed<'a> {
     pub fn new(ledger: &Ledger, park: Park<'a>, books: Option<&'a ParkBooks>) -> Self {
         let of_registry = || Cow::Owned(books_of(park.registry));
         let known = books.map_or_else(of_registry, |it| Cow::Borrowed(&it.books));
-        Rehearsed::on(ledger, park, known, books.map_or_default(|it| it.limit))
+        let limit = books.map_or(ResaleLimit::default(), |it| it.limit);
+        Rehearsed::on(ledger, park, known, limit)
     }
 
     pub(super) fn on(

@@ -39,7 +39,7 @@ use wattle_office::plan::{
 };
 use wattle_office::records::{
     ChangeLog, LedgerRecords, LogInputs, Notices, ParkBooks, Proposal, Rehearsed, reconcile_drafts,
-    registry_of, status_of,
+    reconcile_unapproved, registry_of, status_of,
 };
 use wattle_office::review::Confirmed;
 use wattle_office::review::{Reviewed, review};
@@ -295,6 +295,29 @@ impl Office {
 
     pub(crate) fn ledger(&self) -> &Ledger {
         &self.driver.ledger
+    }
+
+    /// The months on which a regulator gets a verdict from an export.
+    pub(crate) fn verdict(&self) -> Vec<Reconciliation> {
+        let Driver { node, leaves, .. } = &self.driver;
+        let leaves = &leaves[..self.driver.seals.last().unwrap().size as usize];
+        let genesis = self.ledger().genesis();
+        let folder = tempfile::tempdir().unwrap();
+        for (path, bytes) in node.export(genesis, leaves, self.driver.now.0 / 1_000) {
+            let path = folder.path().join(path);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            std::fs::write(path, bytes).unwrap();
+        }
+
+        let export = wattle_verify::directory::Directory::new(folder.path());
+        let report = wattle_verify::verify(&export, &genesis.policy(), &mut |_| {});
+        assert!(report.is_ok(), "{:?}", report.claims);
+        let summary = report.summary;
+        let mut months = summary.reconcile(&wattle_defaults::published::table_month);
+        if let Some((ledger, overdue)) = summary.overdue() {
+            months.extend(reconcile_unapproved(ledger, &summary.months.books, overdue));
+        }
+        months
     }
 
     pub(crate) fn state(&self) -> &State {

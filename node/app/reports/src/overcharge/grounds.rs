@@ -249,10 +249,6 @@ fn obstacle_text(obstacle: OverchargeObstacle) -> String {
             "The meter of a plant, or of a tenant who pays a fee, was not read. The close of the \
              month that has its next reading settles this."
         ),
-        SharedEnergy => tr!(
-            "The month is not approved, and these amounts lack its shared energy, so tenants are \
-             asked for more. The offline draft has both (wattle billing draft --export)."
-        ),
         ExportPrice => tr!(
             "The utility's payment for exports is too high for the exported energy. Ask for its \
              statement of exports."

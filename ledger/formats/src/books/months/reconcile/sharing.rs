@@ -8,7 +8,7 @@ use wattle_market::units::WattHours;
 use super::{ClosedMonth, Reconciler};
 use crate::books::months::derivation::SharingRate;
 use crate::books::{Books, ListedChange, MainMeterTotals, ReconciliationInputs, narrow};
-use crate::record::{SharedEnergy, SharingRule, UtilityLines};
+use crate::record::{SharedEnergy, UtilityLines};
 
 impl Books {
     /// The events that [`Books::first_entry`] accepted as a sharing rate, but that the bills of
@@ -27,14 +27,6 @@ impl Books {
         unexplained
             .flat_map(|(month, rate)| rate.events.iter().map(|event| (*event, *month)))
             .collect()
-    }
-
-    /// Whether a month shares energy whose rate is not signed yet.
-    pub fn lacks_sharing_rate(&self, month: LocalMonth) -> bool {
-        let mut rules = self.history.derivation.sharing_rules.iter();
-        let rule = rules.rfind(|rule| rule.from <= month);
-        let signed = self.history.sharing.calculations.get(&month);
-        rule.is_some_and(SharingRule::is_on) && signed.is_none_or(SharedEnergy::is_withdrawal)
     }
 
     /// The latest unclosed month whose sharing rate only a draft can explain.

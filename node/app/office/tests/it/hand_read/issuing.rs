@@ -1,10 +1,10 @@
 //! No tenant is asked for money that the office did not approve.
 
 use wattle_defaults::province::Province;
-use wattle_office::plan::{Doubt, DoubtCode, DoubtKind, Refusal};
+use wattle_office::plan::{Doubt, DoubtCode, DoubtKind, Refusal, approval};
 use wattle_words::document::Report as _;
 
-use super::super::office::{MILL, Office, SHOP, at, month, uniform};
+use super::super::office::{MILL, Office, SHOP, at, month, uniform, yuan};
 use super::{START, form, list, new_park, read};
 
 const COLUMNS: &str = "participant,building,connection,meter,asset,register (kWh),mode,profile";
@@ -30,6 +30,17 @@ fn printed(office: &Office, name: &str) -> String {
 fn stops(doubts: &[Doubt]) -> Vec<DoubtCode> {
     let stops = doubts.iter().filter(|doubt| doubt.kind != DoubtKind::Note);
     stops.map(|doubt| doubt.code).collect()
+}
+
+fn closing_doubts(office: &Office, name: &str) -> Vec<Doubt> {
+    let desk = office.desk();
+    let tenant = desk.id(name);
+    let (draft, reconciled) = desk.proposal();
+    let months = draft.months.iter().zip(reconciled);
+    let doubts = months.flat_map(|(month, reconciled)| {
+        approval::closing_doubts(month, Some(reconciled), tenant, desk.park())
+    });
+    doubts.collect()
 }
 
 #[test]
@@ -93,6 +104,102 @@ fn mistyped_register_stops_the_notices_as_it_stops_the_approval() {
 }
 
 #[test]
+fn mistyped_register_stops_a_closing_statement() {
+    for (register, expected) in [(39_000, &[][..]), (94_000, &[DoubtCode::FailedChecks])] {
+        let mut office = park(1);
+        office.advance("2026-10-02");
+        let others = "SHOP,2026-10-01,10000\nMAIN,2026-10-01,50000";
+        read(
+            &mut office,
+            &format!("MILL,2026-10-01,{register}\n{others}"),
+        );
+        assert_eq!(stops(&closing_doubts(&office, "mill")), expected);
+    }
+}
+
+#[test]
+fn leavers_statement_does_not_wait_for_the_others_readings() {
+    let mut office = park(1);
+    form(&mut office, "form=sharing&month=2026-09&losses=on");
+    office.advance("2026-09-17");
+    read(&mut office, "SHOP,2026-09-16,5000");
+    form(&mut office, "form=move-out&point=2&from=2026-09-16");
+
+    for today in ["2026-09-18", "2026-10-03", "2026-11-03"] {
+        office.advance(today);
+        let doubts = closing_doubts(&office, "shop");
+        assert_eq!(stops(&doubts), [], "{today}: {doubts:?}");
+    }
+}
+
+#[test]
+fn closing_statement_stops_at_an_unread_move_out_and_at_awaited_prices() {
+    let mut office = park(1);
+    office.advance("2026-10-02");
+    read(
+        &mut office,
+        "MILL,2026-10-01,40000\nSHOP,2026-10-01,10000\nMAIN,2026-10-01,50000",
+    );
+    let bill = "imported=50000&purchases=40000&choices=1&bill_at=on\
+        &hours=valley 20:00-8:00, peak 8:00-20:00&peak_kwh=25000&peak_price=0.90\
+        &valley_kwh=25000&valley_price=0.70";
+    office.enter_utility_bill("2026-09", bill);
+    office.close("2026-09");
+
+    office.advance("2026-10-17");
+    form(&mut office, "form=move-out&point=2&from=2026-10-16");
+    let stopped = |office: &Office| stops(&closing_doubts(office, "shop"));
+    assert_eq!(stopped(&office), [DoubtCode::DraftWarnings]);
+    read(&mut office, "SHOP,2026-10-16,15000");
+    assert_eq!(stopped(&office), []);
+
+    office.advance("2026-11-02");
+    assert!(stopped(&office).contains(&DoubtCode::OldPrices));
+}
+
+#[test]
+fn notices_name_the_draft_if_a_complete_round_gives_impossible_losses() {
+    let mut office = park(1);
+    form(&mut office, "form=sharing&month=2026-09&losses=on");
+    office.advance("2026-10-02");
+    let reason = |office: &Office| office.desk().notices().unwrap().withheld[&SHOP].clone();
+
+    read(&mut office, "SHOP,2026-10-01,10000\nMAIN,2026-10-01,50000");
+    assert!(reason(&office).contains("needs the closing readings"));
+    read(&mut office, "MILL,2026-10-01,94000");
+    assert!(reason(&office).contains("wattle billing draft says why"));
+}
+
+#[test]
+fn verdict_on_an_unapproved_month_has_the_excess_of_its_approval() {
+    // At 0.87 the tenants stay within 0.80 plus 10%, until they also bear 5% of losses.
+    for (rule, excess) in [("", "0"), ("form=sharing&month=2026-09&losses=on", "1675")] {
+        let mut office = park(1);
+        office.submit(uniform("0.87").action(at(START)));
+        if !rule.is_empty() {
+            form(&mut office, rule);
+        }
+        office.advance("2026-10-02");
+        read(
+            &mut office,
+            "MILL,2026-10-01,40000\nSHOP,2026-10-01,10000\nMAIN,2026-10-01,52500",
+        );
+        office.enter_utility_bill("2026-09", "imported=52500&purchases=42000");
+        assert!(office.verdict().is_empty());
+
+        let judged = |office: &Office| {
+            let september = office.verdict().remove(0);
+            (september.is_draft, september.overcharge.unwrap().excess)
+        };
+        office.advance("2026-11-02");
+        assert_eq!(judged(&office), (true, Some(yuan(excess))));
+        office.close("2026-09");
+        office.advance("2026-11-08");
+        assert_eq!(judged(&office), (false, Some(yuan(excess))));
+    }
+}
+
+#[test]
 fn unstated_prices_refuse_notices_and_the_approval() {
     let mut office = Office::moved_in(Province::named("guangxi").unwrap(), at(START));
     office.submit(
@@ -113,7 +220,7 @@ fn unstated_prices_refuse_notices_and_the_approval() {
 }
 
 #[test]
-fn drafts_have_the_measured_share_and_later_months_have_its_rate() {
+fn read_months_have_their_measured_shares_and_later_ones_the_last_rate() {
     let mut office = park(1);
     form(&mut office, "form=sharing&month=2026-09&losses=on");
     office.advance("2026-11-02");
@@ -121,17 +228,49 @@ fn drafts_have_the_measured_share_and_later_months_have_its_rate() {
         &mut office,
         "MILL,2026-10-01,40000\nSHOP,2026-10-01,10000\nMAIN,2026-10-01,52500",
     );
+    let shares = |office: &Office| {
+        let months = office.desk().proposal().0.months;
+        let shares = months.iter().map(|month| month.share.unwrap());
+        Vec::from_iter(shares.map(|it| (it.shared.rate_bp(), it.is_provisional)))
+    };
+    assert_eq!(shares(&office), [(500, false), (500, true), (500, true)]);
+
     read(
         &mut office,
         "MILL,2026-11-01,70000\nSHOP,2026-11-01,20000\nMAIN,2026-11-01,93300",
     );
-    let totals = |office: &Office| ["2026-09", "2026-10"].map(|it| office.desk().billed(MILL, it));
-    assert_eq!(totals(&office), ["33,600.00", "25,200.00"]);
-    let months = office.desk().proposal().0.months;
-    assert!(!months[0].share.unwrap().is_provisional && months[1].share.unwrap().is_provisional);
+    assert_eq!(shares(&office), [(500, false), (200, false), (200, true)]);
 
-    office.close("2026-09");
+    let months = ["2026-09", "2026-10"];
+    let totals = |office: &Office| months.map(|it| office.desk().billed(MILL, it));
     assert_eq!(totals(&office), ["33,600.00", "24,480.00"]);
+    for month in months {
+        office.close(month);
+        assert_eq!(totals(&office), ["33,600.00", "24,480.00"]);
+    }
+}
+
+#[test]
+fn verdict_judges_each_overdue_month_at_its_own_rate() {
+    // At 0.85, losses of 5% are above the limit of 0.88, and those of 2% are not.
+    let mut office = park(1);
+    office.submit(uniform("0.85").action(at(START)));
+    form(&mut office, "form=sharing&month=2026-09&losses=on");
+    office.advance("2026-12-03");
+    for (day, [mill, shop, main]) in [
+        ("2026-10-01", [40_000, 10_000, 52_500]),
+        ("2026-11-01", [70_000, 20_000, 93_300]),
+    ] {
+        let rows = format!("MILL,{day},{mill}\nSHOP,{day},{shop}\nMAIN,{day},{main}");
+        read(&mut office, &rows);
+    }
+    office.enter_utility_bill("2026-09", "imported=52500&purchases=42000");
+    office.enter_utility_bill("2026-10", "imported=40800&purchases=32640");
+    office.advance("2026-12-04");
+
+    let months = office.verdict().into_iter();
+    let excesses = Vec::from_iter(months.map(|it| it.overcharge.unwrap().excess));
+    assert_eq!(excesses, [Some(yuan("625")), Some(yuan("0"))]);
 }
 
 #[test]
@@ -222,7 +361,10 @@ fn parents_handover_needs_the_sub_meters_reading_and_then_bills_everyone_exactly
     );
 
     let mut office = handover();
+    let leaver = |office: &Office| stops(&closing_doubts(office, "mill"));
+    assert!(leaver(&office).contains(&DoubtCode::HandoverUnread));
     read(&mut office, "CAFE,2026-09-25,18000");
+    assert_eq!(leaver(&office), []);
     office.close("2026-09");
     office.advance("2026-11-02");
     read(&mut office, "HALL,2026-10-20,91500\nCAFE,2026-10-20,30500");
