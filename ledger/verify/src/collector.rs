@@ -67,7 +67,8 @@ impl MonthCollector {
         let limit = DeliveryInterval::containing(state.clock().time.minus_millis(CLOSE_DUE_MS));
         let mut first = state.oldest_open_month().filter(|_| can_draft(state))?;
         if state.billing.open() < self.whole_from {
-            first = LocalMonth(LocalMonth::of(self.whole_from.minus(1), offset).0 + 1);
+            let partial = LocalMonth::of(self.whole_from.minus(1), offset);
+            first = LocalMonth(partial.0.checked_add(1)?);
         }
         Some(first..LocalMonth::of(limit, offset)).filter(|months| !months.is_empty())
     }
