@@ -103,7 +103,9 @@ impl ChangeDetails {
     /// each bill was issued.
     pub fn complete(&self, invoices: &mut [Invoice]) {
         for details in invoices.iter_mut().filter_map(|it| it.billing.as_mut()) {
-            let (id, month, leaf) = (details.bill.participant, details.bill.month, details.leaf);
+            let id = details.bill.participant;
+            let month = details.bill.month;
+            let leaf = details.leaf;
             let mut recorded = self.guessed.range((id, month, 0)..=(id, month, leaf));
             details.guessed = recorded.next_back().map_or(Vec::new(), |it| it.1.clone());
             details.add_replaced_bands(|meter, at| {

@@ -162,7 +162,8 @@ fn measure(
 
 /// The share of a running month whose round of readings is complete, as its notices have it.
 fn forecast_share(copy: &Rehearsed<'_>) -> Option<DraftShare> {
-    let (state, park) = (copy.state(), copy.park());
+    let state = copy.state();
+    let park = copy.park();
     let status = draft::unclosed_months(state).into_iter().next()?;
     let month = (status.first, status.last.last_of_month(park.offset()));
     let meters = state.registry.meters().iter();

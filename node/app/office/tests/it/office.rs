@@ -371,7 +371,8 @@ impl Office {
     fn sign_share(&mut self) -> (usize, Vec<String>) {
         let desk = self.desk();
         let (proposed, reconciled) = desk.proposal();
-        let (park, records) = (desk.park(), desk.records());
+        let park = desk.park();
+        let records = desk.records();
         let due = approval::due(&proposed, reconciled.first(), park, &records);
         let reviewed =
             self.at_counter(|park, records| review(derive::plan(&due), park, records).unwrap());

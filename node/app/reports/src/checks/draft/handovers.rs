@@ -19,7 +19,8 @@ pub(super) fn flag(state: &State, draft: &MonthDraft, flags: &mut Vec<Flag>) {
         let Fact::Billing(BillingFact::MeterBilled(row)) = fact else {
             continue;
         };
-        let (meter, due) = (row.meter, row.last.next());
+        let meter = row.meter;
+        let due = row.last.next();
         let own = state.registry.meters().get(&meter);
         let parent_at = |at| state.parent_meter(own?, at);
         let parent = parent_at(due).or(parent_at(row.last));
