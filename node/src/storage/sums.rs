@@ -161,6 +161,20 @@ mod tests {
         (0..50).find_map(|_| sums.get(key(name)).swap_remove(0))
     }
 
+    /// Closes the cache as the end of its process would. `close` waits only briefly, and sled's
+    /// threads can hold the lock on its file for longer, so the file is replaced by a copy.
+    fn shut_down(sums: &Sums, folder: &Path) {
+        sums.close();
+        while sums.0.send(Request::Put(Vec::new())).is_ok() {
+            thread::sleep(LOOKUP_TIMEOUT);
+        }
+
+        let file = folder.join("sled/db");
+        let copy = folder.join("copy");
+        fs::copy(&file, &copy).unwrap();
+        fs::rename(copy, file).unwrap();
+    }
+
     #[test]
     fn cache_survives_a_clean_close_and_is_recreated_after_a_crash() {
         let folder = tempfile::tempdir().unwrap();
@@ -168,12 +182,12 @@ mod tests {
         sums.put(vec![(b"day".to_vec(), b"7".to_vec())]);
         assert_eq!(wait_for(&sums, "day"), Some(b"7".to_vec()));
         assert_eq!(sums.get(key("day"))[1], None);
-        sums.close();
+        shut_down(&sums, folder.path());
         assert_eq!(sums.get(key("day")), [None, None], "nobody answers");
 
         let again = Sums::open(folder.path());
         assert_eq!(wait_for(&again, "day"), Some(b"7".to_vec()));
-        again.close();
+        shut_down(&again, folder.path());
         // A crash leaves the mark, and here what sled cannot read.
         fs::write(mark(folder.path()), "open\n").unwrap();
         fs::write(folder.path().join("sled/db"), b"half").unwrap();
