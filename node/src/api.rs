@@ -62,6 +62,7 @@ mod references;
 mod registry;
 mod requests;
 mod server;
+mod sources;
 mod statement;
 mod traffic;
 mod trust;

@@ -10,7 +10,7 @@ use super::Api;
 use super::extent::{extent, sealing};
 use super::failure::Failure;
 use super::park;
-use super::server::CONNECTIONS_MAX;
+use super::sources::CONNECTIONS_MAX;
 use super::traffic::Traffic;
 use super::{clock, evidence};
 use crate::api::disk::free_bytes;

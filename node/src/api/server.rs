@@ -1,6 +1,7 @@
 //! The HTTP server, with its limits on connection count, lifetime and header size.
 
 use super::failure;
+use super::sources::{CONNECTIONS_MAX, Share, Sources};
 use super::traffic::{ConnectionGuard, Traffic};
 use crate::panics::contain_future;
 use crate::tls::Tls;
@@ -17,8 +18,6 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio_rustls::server::TlsStream;
 
-/// The most concurrent connections. Further ones wait to be accepted.
-pub(super) const CONNECTIONS_MAX: usize = 512;
 /// The kernel's buffer for each connection, which Linux doubles.
 const SEND_BUFFER_BYTES: u32 = 128 * 1024;
 /// The total size limit for a request's headers.
@@ -50,16 +49,20 @@ pub async fn serve(
     mut stop: watch::Receiver<bool>,
 ) {
     let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    let mut sources = Sources::default();
     loop {
         let Ok(place) = Arc::clone(&places).acquire_owned().await else {
             break;
         };
         tokio::select! {
             accepted = listener.accept() => match accepted {
-                Ok((stream, _)) => {
+                Ok((stream, peer)) => {
+                    let Some(share) = sources.admit(peer.ip()) else {
+                        continue;
+                    };
                     let router = router.clone();
                     let stop = stop.clone();
-                    let place = (place, traffic.connect());
+                    let place = (place, share, traffic.connect());
                     // A streamed body is produced here, after its handler has returned.
                     let served = connection(stream, router, tls.clone(), stop, place);
                     tokio::spawn(contain_future(served));
@@ -83,7 +86,7 @@ async fn connection(
     router: Router,
     tls: Option<Arc<Tls>>,
     mut stop: watch::Receiver<bool>,
-    _place: (OwnedSemaphorePermit, ConnectionGuard),
+    _place: (OwnedSemaphorePermit, Share, ConnectionGuard),
 ) {
     // A failure only costs latency.
     let _ = stream.set_nodelay(true);

@@ -19,7 +19,7 @@ use crate::api::failure::{Failure, calculate};
 use crate::api::gossip::Link;
 use crate::api::park::status_of;
 use crate::api::registry::shared_registry;
-use crate::api::server::CONNECTIONS_MAX;
+use crate::api::sources::REMOTE_MAX;
 use crate::api::{Api, addresses, backup};
 use crate::event_loop::View;
 use crate::panics;
@@ -162,7 +162,7 @@ fn of_machine(api: &Api, members: &[NodeRecord]) -> Vec<Fault> {
     let fault = |code| Fault::new(code, Some(api.node));
     let when = |is_so: bool, code| is_so.then(|| fault(code));
     let public = api.tls.as_ref().and_then(|tls| tls.public());
-    let is_crowded = api.traffic.open() > CONNECTIONS_MAX as u64 * 9 / 10;
+    let is_crowded = api.traffic.open() > REMOTE_MAX as u64 * 9 / 10;
     let single = [
         addresses::publish(api, members).map(|it| fault(FaultCode::AddressChanged).about(it)),
         clone(api, members),
