@@ -185,13 +185,14 @@ impl RawWebhook {
             .ok_or(INVALID)?;
         let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
         let is_local = host == "localhost" || address.is_ok_and(|it| it.is_loopback());
-        let proxy = self.proxy.as_deref().map(Proxy::tunnel).transpose();
+        let parse = |url| Proxy::parse(url).ok_or("invalid proxy: expected http://HOST:PORT");
+        let proxy = self.proxy.as_deref().map(parse).transpose()?;
         let config = ureq::Agent::config_builder()
             .http_status_as_error(false)
             .max_redirects(0)
             .max_idle_connections(0)
             .timeout_global(Some(REQUEST_TIMEOUT))
-            .proxy(proxy.map_err(|_| "invalid proxy: expected http://HOST:PORT")?)
+            .proxy(proxy.map(Into::into))
             .user_agent(concat!("wattled/", env!("CARGO_PKG_VERSION")));
         match url.scheme_str() {
             Some("https") => {}

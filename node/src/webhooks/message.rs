@@ -166,6 +166,7 @@ impl Failure {
         let what = match error {
             ureq::Error::Io(error) => error.to_string(),
             ureq::Error::Rustls(error) => error.to_string(),
+            error @ ureq::Error::ConnectProxyFailed(_) => error.to_string(),
             ureq::Error::Timeout(_) => "the request timed out".to_owned(),
             ureq::Error::HostNotFound => "the host was not found".to_owned(),
             _ => "the request failed".to_owned(),

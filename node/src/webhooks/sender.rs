@@ -179,8 +179,8 @@ async fn deliver(
 async fn post(message: Message, webhook: Arc<Webhook>) -> Result<(), Failure> {
     let (sender, result) = oneshot::channel();
     let thread = std::thread::Builder::new().name("webhook".to_owned());
-    // If the thread does not start, the sender is dropped.
-    let _ = thread.spawn(move || sender.send(message.post(&webhook)));
+    // If the thread does not start or panics, the sender is dropped.
+    let _ = thread.spawn(move || contain(|| sender.send(message.post(&webhook))));
     result
         .await
         .unwrap_or_else(|_| Err(Failure::other("the delivery thread failed")))

@@ -213,6 +213,7 @@ fn invalid_webhook_settings_are_rejected_without_quoting_credentials() {
         ("'all'", "[]", "tenants"),
         ("'a'", "'../TOKEN'", "name"),
         ("http:", "ftp:", "url"),
+        ("'all'", "'all'\nproxy = 'socks5://a:TOKEN@b:1'", "proxy"),
         ("127.0.0.1", "hooks.invalid", "allow_http"),
         ("[[", &(VALID.replace("'a'", "'b'") + "[["), "url"),
     ] {

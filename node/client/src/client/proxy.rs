@@ -13,11 +13,8 @@ impl Proxy {
         (proxy.protocol() == ureq::ProxyProtocol::Http).then_some(Proxy(proxy))
     }
 
-    /// A proxy for an HTTP agent, which would otherwise tunnel only its TLS connections.
-    ///
-    /// # Errors
-    /// If the URL is not that of a proxy.
-    pub fn tunnel(url: &str) -> Result<ureq::Proxy, ureq::Error> {
+    /// An agent would otherwise tunnel only its TLS connections.
+    fn tunnel(url: &str) -> Result<ureq::Proxy, ureq::Error> {
         let parsed = ureq::Proxy::new(url)?;
         let mut builder = ureq::Proxy::builder(parsed.protocol())
             .host(parsed.host())
@@ -29,6 +26,12 @@ impl Proxy {
             builder = builder.password(password);
         }
         builder.force_tunnel(true).build()
+    }
+}
+
+impl From<Proxy> for ureq::Proxy {
+    fn from(proxy: Proxy) -> ureq::Proxy {
+        proxy.0
     }
 }
 
