@@ -54,7 +54,14 @@ pub(crate) async fn serve(listener: UnixListener, batteries: Vec<Arc<Battery>>) 
                     tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                 }
             },
-            Some(_) = clients.join_next() => {}
+            // A panic ends the gateway, so that its service starts it again.
+            Some(ended) = clients.join_next() => {
+                if let Err(error) = ended
+                    && error.is_panic()
+                {
+                    std::panic::resume_unwind(error.into_panic());
+                }
+            }
         }
     }
 }

@@ -100,12 +100,24 @@ impl Listener {
     pub(crate) async fn changed(&mut self) {
         let is_waiting = self.state.borrow().report_after(self.consumed).is_some();
         if !is_waiting && self.state.changed().await.is_err() {
-            std::future::pending().await
+            self.pass_on_panic().await;
+        }
+    }
+
+    /// Waits for the end of the subscription's task, and makes its panic that of the reader.
+    async fn pass_on_panic(&mut self) {
+        match (&mut self.task).await {
+            Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
+            // The runtime is shutting down.
+            _ => std::future::pending().await,
         }
     }
 
     /// The oldest timestamped report that was not read yet, or else the values that are valid now.
     pub(crate) async fn read(&mut self) -> Result<Snapshot, DeviceError> {
+        if self.task.is_finished() {
+            self.pass_on_panic().await;
+        }
         if let Some(limit) = self.first_wait.take() {
             let is_known = |state: &State| {
                 state.error.is_some()
@@ -331,6 +343,31 @@ mod tests {
             state.receive(&source, &message);
         }
         state.snapshot(&topics)
+    }
+
+    #[tokio::test]
+    async fn panic_in_the_subscription_ends_the_task_that_reads_it() {
+        for is_waiting in [true, false] {
+            let (sender, state) = watch::channel(State::default());
+            let place = DeviceAddress::new("mqtt://broker/pv").place().unwrap();
+            let mut listener = Listener {
+                at: String::new(),
+                topics: Topics::named(&place, Some("evcc")).unwrap(),
+                first_wait: None,
+                state,
+                consumed: None,
+                task: tokio::spawn(async move { panic!("a bug beside {:?}", sender.is_closed()) }),
+            };
+
+            let reader = tokio::spawn(async move {
+                if is_waiting {
+                    listener.changed().await;
+                } else {
+                    drop(listener.read().await);
+                }
+            });
+            assert!(reader.await.unwrap_err().is_panic());
+        }
     }
 
     #[test]
