@@ -39,6 +39,7 @@ use tr::tr;
 use wattle_words::terminal::paragraph;
 use wattle_words::text::one_line;
 
+use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
@@ -101,7 +102,7 @@ pub(crate) fn run(
         Some(party) => report::html(&report::tenant(&study, party)),
         None => report::html(&report::full_report(&study)),
     };
-    fs::write(&args.out, page?).map_err(|error| Failure::file("write", &args.out, &error))?;
+    folder::write_document(&args.out, page?.as_ref())?;
     let text = if output.is_verbose() {
         report::summary(&study)
     } else {

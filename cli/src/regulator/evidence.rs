@@ -187,7 +187,7 @@ fn fetch(
             tr!("try another node with --url"),
         ));
     }
-    folder::write_new(out, &bytes, false)?;
+    folder::write_new(out, &bytes, true)?;
     write_copied(*id, bytes.len(), out, output)
 }
 
@@ -200,7 +200,7 @@ fn extract(folder: &Path, entry: u64, out: &Path, output: &mut Output<'_>) -> Re
             tr!("use an entry that `wattle verify` lists under double-signing"),
         )
     })?;
-    folder::write_new(out, &file, false)?;
+    folder::write_new(out, &file, true)?;
     write_copied(sha256(&[&file]), file.len(), out, output)
 }
 

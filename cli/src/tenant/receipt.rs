@@ -239,7 +239,7 @@ fn prove(
         .map_err(|error| Failure::of(Exit::Failure, &error, tr!("try another node with --url")))?
         .with_extra(leaf);
     check(&proof, &park)?;
-    folder::write_new(out, proof.to_string().as_bytes(), false)?;
+    folder::write_new(out, proof.to_string().as_bytes(), true)?;
     let summary = ProofSummary {
         event,
         leaf: outcome.leaf,

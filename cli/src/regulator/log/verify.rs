@@ -193,7 +193,7 @@ fn write_page(
     };
     let mut bytes = Vec::new();
     page::write(&mut bytes, found, made)?;
-    folder::write_new(path, &bytes, false)?;
+    folder::write_new(path, &bytes, true)?;
     if found.1.holds() {
         let text = tr!("saved the printable report to {}", path.display());
         inform!("{text}");

@@ -1,12 +1,11 @@
 //! `wattle log view`: one participant's view of a whole export.
 
-use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::retrying;
+use wattle_client::{retrying, system};
 use wattle_formats::registration::{Participant, ParticipantId};
 use wattle_formats::view::{MakeError, Registry, gather, make};
 use wattle_words::shown;
@@ -126,7 +125,7 @@ fn download(args: &ViewArgs, settings: &Settings, output: &mut Output<'_>) -> Re
         let what = format!("{}: {error}", path.display());
         Failure::new(Exit::Failure, what, tr!("choose another --out"))
     };
-    let mut file = File::create_new(path).map_err(unwritable)?;
+    let mut file = system::create_private(path).map_err(unwritable)?;
     let bytes = client
         .view(participant, &mut file)
         .inspect_err(|_| drop(retrying::remove_file(path)))?;

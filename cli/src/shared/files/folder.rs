@@ -93,13 +93,22 @@ pub(crate) fn write_sheet(path: &Path, sheet: &Sheet) -> Result<(), Failure> {
     let is_csv = path
         .extension()
         .is_some_and(|it| it.eq_ignore_ascii_case("csv"));
-    let written = std::fs::File::create_new(path).and_then(|mut file| {
+    let written = system::create_private(path).and_then(|mut file| {
         if is_csv {
             sheet.write_csv(&mut file)
         } else {
             std::io::Write::write_all(&mut file, &wattle_office::xlsx::workbook(sheet)?)
         }
     });
+    written.map_err(|error| Failure::file("write", path, &error))
+}
+
+/// Writes a document with tenants' data. A new file is private, and an old one keeps its mode.
+pub(crate) fn write_document(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
+    let written = match system::create_private(path) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => fs::write(path, bytes),
+        new => new.and_then(|mut file| file.write_all(bytes)),
+    };
     written.map_err(|error| Failure::file("write", path, &error))
 }
 

@@ -1,8 +1,8 @@
 //! `wattle billing bills` and `vouchers`: writes a month's documents to a directory.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::path::PathBuf;
-use std::{fs, io};
 
 use serde::Serialize;
 use tr::tr;
@@ -307,9 +307,8 @@ impl<'a> WrittenFiles<'a> {
         let path = self.directory.join(&name);
         let mut bytes = Vec::new();
         self.files.push(name);
-        render(&mut bytes)
-            .and_then(|()| fs::write(&path, bytes))
-            .map_err(|error| Failure::file("write", &path, &error))
+        render(&mut bytes).map_err(|error| Failure::file("write", &path, &error))?;
+        folder::write_document(&path, &bytes)
     }
 
     fn sheet(&mut self, name: &str, sheet: &Sheet) -> Result<(), Failure> {
