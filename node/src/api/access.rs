@@ -13,6 +13,7 @@ use wattle_formats::keys::PublicKey;
 use wattle_formats::nodes::NodeStanding;
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_state::registry::Registry;
 
 /// The read access of a request's key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -121,8 +122,9 @@ fn session(parts: &Parts, api: &Api) -> Option<PublicKey> {
 /// A cookie by its name.
 pub(super) fn cookie<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     let all = headers.get_all(header::COOKIE).iter();
-    let all = all.filter_map(|cookies| cookies.to_str().ok());
-    let mut pairs = all.flat_map(|cookies| cookies.split(';'));
+    // Another application's cookie for the same host need not be text.
+    let pairs = all.flat_map(|cookies| cookies.as_bytes().split(|byte| *byte == b';'));
+    let mut pairs = pairs.filter_map(|pair| str::from_utf8(pair).ok());
     pairs.find_map(|pair| {
         let (found, value) = pair.trim().split_once('=')?;
         (found == name).then_some(value)
@@ -152,6 +154,7 @@ pub(super) fn signer(parts: &Parts, api: &Api) -> Result<PublicKey, RequestError
 
 /// What a key may read now.
 pub(super) async fn reader(api: &Api, key: PublicKey) -> Result<Reader, Failure> {
+    let is_cut_off = api.handle.is_cut_off(event_loop::now(&api.clock));
     let reader = api.ask(move |view| {
         let registry = &view.ledger().state().registry;
         let browser = view.ledger().state().browsers.get(&key);
@@ -163,8 +166,14 @@ pub(super) async fn reader(api: &Api, key: PublicKey) -> Result<Reader, Failure>
             Role::Tenant(id) | Role::Delegate(id) => Reader::Tenant(id),
             Role::Meter(meter) => Reader::Meter(meter),
         };
-        let checked =
-            |role| super::recovery::check_read(registry, key, role).map(|()| access(role));
+        let checked = |role| {
+            super::recovery::check_read(registry, key, role)?;
+            // The park may have revoked the key since this node last heard from it.
+            if is_cut_off && access(role) == Reader::Office && !can_restore(registry, key, role) {
+                return Err(out_of_sync());
+            }
+            Ok(access(role))
+        };
         active_role(view, &key).map(checked).transpose()
     });
     reader.await??.ok_or_else(|| {
@@ -173,6 +182,19 @@ pub(super) async fn reader(api: &Api, key: PublicKey) -> Result<Reader, Failure>
              invitation, and open its link or run: wattle login LINK",
         )
     })
+}
+
+/// Whether backups and restores need this key, and so may use it when the majority is lost.
+fn can_restore(registry: &Registry, key: PublicKey, role: Role) -> bool {
+    matches!(role, Role::Node(_))
+        || registry.principal(Role::Registrar) == Some(key)
+        || registry.recovery().key() == Some(key)
+}
+
+/// The answer of a node that cannot know whether a key is still active.
+pub(super) fn out_of_sync() -> Failure {
+    let detail = "this node is out of sync with the park; try another node";
+    Failure::new(StatusCode::SERVICE_UNAVAILABLE, "no_leader", detail)
 }
 
 /// A key's role, unless the key is unknown, revoked, expired or belongs to a removed node.
@@ -218,5 +240,21 @@ pub(super) async fn check_registrar(api: &Api, key: PublicKey) -> Result<(), Fai
     match api.ask(move |view| active_role(view, &key)).await? {
         Some(Role::Registrar) => Ok(()),
         _ => Err(Failure::forbidden("access denied; use a registrar key")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use axum::http::HeaderValue;
+
+    #[test]
+    fn cookie_is_found_beside_others_in_any_encoding() {
+        for other in [&b"wang"[..], "王伟".as_bytes(), b"\xcd\xf5\xce\xb0"] {
+            let text = [b"user=", other, b"; session=1; last=", other].concat();
+            let value = HeaderValue::from_bytes(&text).unwrap();
+            let headers = HeaderMap::from_iter([(header::COOKIE, value)]);
+            assert_eq!(cookie(&headers, "session"), Some("1"));
+        }
     }
 }

@@ -33,12 +33,7 @@ pub(super) async fn network_key(
 
     // The park may have revoked the key since this node last heard from it.
     if api.handle.stale_since().is_some() {
-        let detail = "this node is out of sync with the park; try another node";
-        return Err(Failure::new(
-            StatusCode::SERVICE_UNAVAILABLE,
-            "no_leader",
-            detail,
-        ));
+        return Err(super::access::out_of_sync());
     }
 
     let missing = || Failure::not_found("this node has no network key");

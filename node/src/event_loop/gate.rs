@@ -2,6 +2,7 @@
 
 use super::View;
 use crate::evidence::StoreOutcome;
+use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
 use std::time::{Duration, Instant};
@@ -111,6 +112,16 @@ struct QueuedMessage {
     _place: OwnedSemaphorePermit,
 }
 
+/// The time out of sync after which a node counts as cut off.
+const CUT_OFF: Duration = Duration::from_secs(60);
+
+#[derive(Clone, Copy)]
+struct Staleness {
+    /// The park time of the node's last entry.
+    log_time: Timestamp,
+    last_current: Option<Instant>,
+}
+
 /// A handle for sending to the event loop; cheap to clone.
 #[derive(Clone)]
 pub struct Handle {
@@ -119,7 +130,7 @@ pub struct Handle {
     submissions: Arc<Semaphore>,
     queries: Arc<Semaphore>,
     others: Arc<Semaphore>,
-    stale_since: watch::Receiver<Option<Timestamp>>,
+    stale_since: watch::Receiver<Option<Staleness>>,
     restored: watch::Receiver<u64>,
 }
 
@@ -142,7 +153,9 @@ pub enum SubmitError {
 /// The loop's end of the queue.
 pub(crate) struct Receiver {
     queue: mpsc::Receiver<QueuedMessage>,
-    stale_since: watch::Sender<Option<Timestamp>>,
+    stale_since: watch::Sender<Option<Staleness>>,
+    /// When the node was last current, if it has been since its start.
+    last_current: Cell<Option<Instant>>,
     /// The value of [`Handle::restored`].
     pub(super) restored: watch::Sender<u64>,
 }
@@ -169,6 +182,7 @@ impl Receiver {
             Receiver {
                 queue: receiver,
                 stale_since,
+                last_current: Cell::new(None),
                 restored,
             },
         )
@@ -176,7 +190,14 @@ impl Receiver {
 
     /// Publishes the value of [`Handle::stale_since`].
     pub(super) fn set_stale_since(&self, time: Option<Timestamp>) {
-        self.stale_since.send_replace(time);
+        if time.is_none() {
+            self.last_current.set(Some(Instant::now()));
+        }
+        self.stale_since
+            .send_replace(time.map(|log_time| Staleness {
+                log_time,
+                last_current: self.last_current.get(),
+            }));
     }
 
     /// The next message, if one comes before `until`.
@@ -204,7 +225,16 @@ impl Handle {
 
     /// The park time of the node's last entry, while the majority may have newer ones.
     pub(crate) fn stale_since(&self) -> Option<Timestamp> {
-        *self.stale_since.borrow()
+        self.stale_since.borrow().map(|stale| stale.log_time)
+    }
+
+    /// Whether the node has been out of sync for longer than an election takes.
+    pub(crate) fn is_cut_off(&self, now: Timestamp) -> bool {
+        self.stale_since.borrow().is_some_and(|stale| {
+            // A node that has not been current since its start can only go by its last entry.
+            let age = Duration::from_millis(now.0.saturating_sub(stale.log_time.0));
+            stale.last_current.map_or(age, |at| at.elapsed()) > CUT_OFF
+        })
     }
 
     /// Queues a peer's message, or drops it if the queue is full.

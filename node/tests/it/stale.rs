@@ -3,8 +3,10 @@
 use crate::membership::join;
 use crate::park::{Node, Park, free_port, participant, submit, wait_for};
 use crate::requests::get;
+use std::time::Duration;
 use wattle_formats::event::Action;
 use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Money;
 use wattle_node::setup;
 
@@ -61,7 +63,7 @@ fn client_skips_an_isolated_node_or_reports_how_stale_its_response_is() {
     let read = |nodes: &[&Node]| {
         let client = park
             .client(nodes)
-            .with_credentials(park.credentials(&park.regulator));
+            .with_credentials(park.credentials(&park.registrar));
         (client.balance(id).unwrap().balance.0, client.stale_ms())
     };
     assert_eq!(read(&[&three, &one]).0, 9_001);
@@ -74,6 +76,38 @@ fn client_skips_an_isolated_node_or_reports_how_stale_its_response_is() {
     let after = age();
     assert!((5_000..=5_001).contains(&balance));
     assert!((before..=after).contains(&stale_ms.unwrap()));
+}
+
+#[test]
+fn cut_off_node_serves_only_the_administrative_keys_that_a_restore_needs() {
+    let first = DeliveryInterval(2_000_000);
+    let park = Park::stepped_cluster(2, first, &[]);
+    let [one, two] = [1, 2].map(|node| park.start(node));
+    let client = park.client(&[&one, &two]);
+    let mut registrar = park.author(&client, &park.registrar);
+    // The second entry makes the commit of the first one durable at both nodes.
+    submit(&client, &mut registrar, participant(1));
+    let leaf = submit(&client, &mut registrar, participant(2)).leaf;
+    wait_for("replication", || {
+        (one.status().tree_size > leaf).then_some(())
+    });
+    assert!(one.terminate().success() && two.terminate().success());
+
+    park.advance_to(first.minus(1).start());
+    let one = park.start(1);
+    let read = |key| {
+        let client = one.client().with_retries(Duration::ZERO);
+        let client = client.with_credentials(park.credentials(key));
+        client.balance(ParticipantId(1))
+    };
+    wait_for("the registrar's read", || read(&park.registrar).ok());
+    for key in [&park.regulator, &park.treasurer] {
+        let error = read(key).unwrap_err();
+        assert!(error.to_string().contains("out of sync"), "{error}");
+    }
+
+    let _two = park.start(2);
+    wait_for("the majority", || read(&park.regulator).ok());
 }
 
 #[test]
