@@ -206,6 +206,7 @@ impl TrippedPark {
         // Snapshots follow the entries, which the other node accepts too.
         let client = self.nodes[1].client();
         let mut treasurer = self.park.author(&client, &self.park.treasurer);
+        let client = client.with_retries(Duration::ZERO);
         wait_for("the panic", || {
             let event = treasurer.sign(self.next_payment(), FIRST.start());
             let _ = client.submit(&event, Duration::ZERO);
