@@ -154,7 +154,22 @@ pub(super) fn signer(parts: &Parts, api: &Api) -> Result<PublicKey, RequestError
 
 /// What a key may read now.
 pub(super) async fn reader(api: &Api, key: PublicKey) -> Result<Reader, Failure> {
-    let is_cut_off = api.handle.is_cut_off(event_loop::now(&api.clock));
+    let is_cut_off = || api.handle.is_cut_off(event_loop::now(&api.clock));
+    let (reader, needs_sync) = recorded_access(api, key).await?;
+    if !(needs_sync && is_cut_off()) {
+        return Ok(reader);
+    }
+
+    // The park may have revoked the key since this node last heard from it.
+    api.handle.finish_starting().await;
+    if is_cut_off() {
+        return Err(out_of_sync());
+    }
+    Ok(recorded_access(api, key).await?.0)
+}
+
+/// A key's access by this node's ledger, and whether only a node in sync may grant it.
+async fn recorded_access(api: &Api, key: PublicKey) -> Result<(Reader, bool), Failure> {
     let reader = api.ask(move |view| {
         let registry = &view.ledger().state().registry;
         let browser = view.ledger().state().browsers.get(&key);
@@ -167,12 +182,8 @@ pub(super) async fn reader(api: &Api, key: PublicKey) -> Result<Reader, Failure>
             Role::Meter(meter) => Reader::Meter(meter),
         };
         let checked = |role| {
-            super::recovery::check_read(registry, key, role)?;
-            // The park may have revoked the key since this node last heard from it.
-            if is_cut_off && access(role) == Reader::Office && !can_restore(registry, key, role) {
-                return Err(out_of_sync());
-            }
-            Ok(access(role))
+            let needs_sync = access(role) == Reader::Office && !can_restore(registry, key, role);
+            super::recovery::check_read(registry, key, role).map(|()| (access(role), needs_sync))
         };
         active_role(view, &key).map(checked).transpose()
     });

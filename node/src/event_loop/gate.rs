@@ -114,6 +114,8 @@ struct QueuedMessage {
 
 /// The time out of sync after which a node counts as cut off.
 const CUT_OFF: Duration = Duration::from_secs(60);
+/// The time in which a starting node is expected to get in sync.
+const START: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy)]
 struct Staleness {
@@ -130,6 +132,7 @@ pub struct Handle {
     submissions: Arc<Semaphore>,
     queries: Arc<Semaphore>,
     others: Arc<Semaphore>,
+    started: Instant,
     stale_since: watch::Receiver<Option<Staleness>>,
     restored: watch::Receiver<u64>,
 }
@@ -174,6 +177,7 @@ impl Receiver {
             submissions: semaphore(SUBMIT_CAPACITY),
             queries: semaphore(QUERY_CAPACITY),
             others: semaphore(OTHER_CAPACITY),
+            started: Instant::now(),
             stale_since: stale_since.subscribe(),
             restored: restored.subscribe(),
         };
@@ -235,6 +239,13 @@ impl Handle {
             let age = Duration::from_millis(now.0.saturating_sub(stale.log_time.0));
             stale.last_current.map_or(age, |at| at.elapsed()) > CUT_OFF
         })
+    }
+
+    /// Gives a node that has just started the time to find a leader.
+    pub(crate) async fn finish_starting(&self) {
+        let mut staleness = self.stale_since.clone();
+        let current = staleness.wait_for(Option::is_none);
+        let _ = tokio::time::timeout_at((self.started + START).into(), current).await;
     }
 
     /// Queues a peer's message, or drops it if the queue is full.
