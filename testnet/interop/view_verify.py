@@ -15,7 +15,7 @@ from wattle_verify.authors import check_authors
 from wattle_verify.claims import Report, check_own_quorum, check_signatures
 from wattle_verify.codec import Malformed, decode, decode_start
 from wattle_verify.replay import Stop, decode_leaves, read_genesis
-from wattle_verify.view import PART_LIMIT, Owners, divide, is_his, read_records
+from wattle_verify.view import PART_LIMIT, Owners, divide, is_permitted, read_records
 
 
 def need(condition, reason, entry=None, claim="form"):
@@ -72,7 +72,7 @@ class Sums:
         self.participant, self.fail = participant, fail
         self.points, self.ends = {}, {}  # his points' first intervals; the first without them
         self.traded = {}  # (point, interval) -> sold less bought, and cash
-        self.settled = set()
+        self.settled, self.held, self.latest = set(), set(), (-1, None)
         self.backdated = {}  # point -> periods that need no initial settlement
 
     def event(self, signed, outcome):
@@ -110,12 +110,27 @@ class Sums:
                 self.fail("trades", at, "point %d has other fills than its settlement" % fact.point)
             if sum(amount for _, amount in fact.postings) != fact.line.credit:
                 self.fail("journal", at, "the lines of point %d do not sum to its credit" % fact.point)
+            self.reach(fact.interval, at)
         elif number == f.INTERVAL_SETTLED and fact.run == f.INITIAL:
-            for point, start in self.points.items():
-                there = start <= fact.interval < self.ends.get(point, 2**64)
-                there = there and not any(fact.interval in period for period in self.backdated.get(point, ()))
-                if there and (point, fact.interval) not in self.settled:
+            self.reach(fact.interval, at)
+        elif number == f.MONTH_CLOSED:
+            self.reach(fact.last, at)
+        elif number == f.SETTLEMENT_HELD:
+            self.held.add(fact[0])
+
+    def reach(self, interval: int, at: int) -> None:
+        """An entry shows that an interval is settled."""
+        self.latest = max(self.latest, (interval, at))
+
+    def finish(self, first: int) -> None:
+        """Each point has every settlement from the park's first interval up to the latest one."""
+        latest, at = self.latest
+        for point, start in self.points.items():
+            for interval in range(max(start, first), min(latest + 1, self.ends.get(point, 2**64))):
+                is_excused = interval in self.held or any(interval in one for one in self.backdated.get(point, ()))
+                if not is_excused and (point, interval) not in self.settled:
                     self.fail("settlement", at, "point %d is not settled" % point)
+                    break
 
 
 def verify(folder, policy, report):
@@ -136,7 +151,7 @@ def verify(folder, policy, report):
     voters = [node for node in owners.nodes.values() if node.id in owners.voters]
     check_own_quorum(note, checkpoint.origin, voters, policy, report)
     for index, _ in records:
-        need(is_his(owners.of_leaf(*entries[index]), participant), "the leaf is somebody else's", index)
+        need(is_permitted(owners.of_leaf(*entries[index]), participant), "the leaf is somebody else's", index)
 
     def not_sequences(claim, *fault):
         if claim != "sequences":  # of others' keys a view has not all
@@ -155,6 +170,7 @@ def verify(folder, policy, report):
             sums.event(*fields)
         elif kind == f.DERIVED_LEAF:
             sums.fact(index, *fields[2])
+    sums.finish(genesis.first)
     own = [(index, entries[index]) for index, _ in records if entries[index][0] == f.EVENT_LEAF]
     heads = [(index, decode_start(f.EVENT_HEAD, fields[0])) for index, (_, fields) in own]
     operations = [fields.operation for kind, fields in entries if kind == f.RECOVERY_LEAF]

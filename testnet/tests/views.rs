@@ -7,7 +7,9 @@ use wattle_ordered::Map;
 use wattle_formats::edition::EDITIONS;
 use wattle_formats::entry::Entry;
 use wattle_formats::log::Policy;
-use wattle_formats::view::{PartWriter, Record, Registry, gather, make, parse_part, part_path};
+use wattle_formats::view::{
+    HEADER_PATH, Header, PartWriter, Record, Registry, gather, make, parse_part, part_path,
+};
 use wattle_testnet::doctor::Files;
 use wattle_testnet::scenario::play;
 use wattle_verify::claim::Status;
@@ -17,6 +19,33 @@ use crate::wording;
 
 fn registry(files: &Files) -> Registry {
     gather(files).unwrap()
+}
+
+/// The view as version 0.11.0 made it, with the whole registry and the park's totals.
+fn with_narrowed_leaves(view: &Files, leaves: &[Vec<u8>], all: &Registry, own: Header) -> Files {
+    let is_permitted = |leaf: &[u8]| {
+        all.audience(&Entry::decode(leaf).unwrap())
+            .permits(own.participant)
+    };
+    let permitted = Vec::from_iter((0..).zip(leaves).filter(|(_, leaf)| is_permitted(leaf)));
+    let mut writer = PartWriter::default();
+    let records = permitted
+        .iter()
+        .map(|&(index, leaf)| Record { index, leaf });
+    let mut parts = Vec::from_iter(records.filter_map(|record| writer.push(record)));
+    parts.extend(writer.finish());
+
+    let header = Header {
+        leaves: permitted.len() as u64,
+        parts: parts.len() as u64,
+        ..own
+    };
+    let mut wider = view.clone();
+    wider
+        .0
+        .insert(HEADER_PATH.to_owned(), header.to_string().into_bytes());
+    wider.0.extend((0..).map(part_path).zip(parts));
+    wider
 }
 
 /// Checks that each participant's view of a scenario verifies, and contains exactly the entries
@@ -74,6 +103,9 @@ fn check_views(path: &Path) -> usize {
                 assert_eq!(*of, participant);
             }
         }
+        let wider = with_narrowed_leaves(&view, recording.leaves(), &registry, made.header);
+        let report = verify_view(&wider, &policy, &mut |_| {});
+        assert!(report.holds(), "{:#?}", report.report.claims);
         views += 1;
     }
     views

@@ -4,13 +4,14 @@
 //! marks as accepted, without checking them further. A revoked key keeps its role, so that its
 //! earlier events can be attributed. Whether a key may still sign is not tracked here.
 
+use crate::derived::{BillingFact, Fact};
 use crate::entry::Entry;
 use crate::event::{Action, SignedEvent};
 use crate::export::{Entries, EntriesError, Source, genesis};
 use crate::genesis::Genesis;
 use crate::hash::Hash;
 use crate::keys::PublicKey;
-use crate::registration::{MeterId, ParticipantId, Role};
+use crate::registration::{MeterId, ParticipantId, Role, TariffId};
 use std::collections::{BTreeMap, BTreeSet};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
@@ -45,6 +46,16 @@ pub struct Holders {
     /// The points that a meter measures, each from an interval on, in the order in which the log
     /// says so. A boundary meter measures none.
     meters: Map<MeterId, Vec<(DeliveryInterval, PointId)>>,
+    /// Everybody who ever owned the residue.
+    landlords: BTreeSet<ParticipantId>,
+    /// The tariffs of the genesis, which are the park's own.
+    park_tariffs: BTreeSet<TariffId>,
+    /// The points that ever had each tariff.
+    leased: Map<TariffId, BTreeSet<PointId>>,
+    /// The tariff that each backdating event changed, by the event's entry.
+    backdated: Map<u64, TariffId>,
+    /// The tariff of the latest change, which precedes the fact that reports it.
+    last_changed: Option<TariffId>,
 }
 
 /// Who holds what in a whole export.
@@ -94,6 +105,8 @@ impl Holders {
         Holders {
             park: Some(genesis.park()),
             keys: keys.into(),
+            landlords: landlord.iter().map(|it| it.id).collect(),
+            park_tariffs: body.tariffs.iter().map(|(id, _)| *id).collect(),
             participants: landlord
                 .into_iter()
                 .map(|participant| (participant.id, participant.name))
@@ -119,6 +132,14 @@ impl Holders {
                 self.accept(body.author, &action);
             }
         }
+        if let Entry::Derived {
+            fact: Fact::Billing(BillingFact::Backdated(change)),
+            ..
+        } = entry
+            && let Some(tariff) = self.last_changed.filter(|_| change.is_of_tariff())
+        {
+            self.backdated.insert(change.event, tariff);
+        }
     }
 
     /// Applies an accepted action, and returns the key that it registers, if any.
@@ -134,7 +155,20 @@ impl Holders {
                     end: None,
                 };
                 self.points.insert(point.id, held);
+                self.leased
+                    .entry(point.tariff)
+                    .or_default()
+                    .insert(point.id);
             }
+            Action::SetLease {
+                point,
+                lease: Some(lease),
+                ..
+            } => _ = self.leased.entry(lease.tariff).or_default().insert(*point),
+            Action::SetTariff { tariff, .. } | Action::SetCalendarTariff { tariff, .. } => {
+                self.last_changed = Some(*tariff);
+            }
+            Action::SetMonthClose { terms, .. } => _ = self.landlords.insert(terms.residue_owner),
             Action::EndPoint { point, from } => {
                 if let Some(held) = self.points.get_mut(point) {
                     held.end = Some(*from);
@@ -230,6 +264,30 @@ impl Holders {
         places
             .filter_map(|(_, point)| self.participant_of(*point))
             .collect()
+    }
+
+    /// Whether a meter only ever measures one participant's points. A view lacks the others'.
+    pub fn is_sole_owner(&self, meter: MeterId, participant: ParticipantId) -> bool {
+        let is_own = |(_, point): &(_, PointId)| self.participant_of(*point) == Some(participant);
+        self.meters
+            .get(&meter)
+            .is_some_and(|it| it.iter().all(is_own))
+    }
+
+    pub(crate) fn is_landlord(&self, participant: ParticipantId) -> bool {
+        self.landlords.contains(&participant)
+    }
+
+    /// Everybody who ever had a tariff, or `None` if it is one of the park's own.
+    pub(crate) fn payers(&self, tariff: TariffId) -> Option<BTreeSet<ParticipantId>> {
+        let points = self.leased.get(&tariff).into_iter().flatten();
+        (!self.park_tariffs.contains(&tariff))
+            .then(|| points.filter_map(|it| self.participant_of(*it)).collect())
+    }
+
+    /// The tariff that an event changed with a past date.
+    pub(crate) fn backdated_tariff(&self, event: u64) -> Option<TariffId> {
+        self.backdated.get(&event).copied()
     }
 }
 

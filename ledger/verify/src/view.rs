@@ -223,7 +223,7 @@ fn read_leaves(
             checker,
             findings,
             authors: Authors::found(lineage.genesis()),
-            own: OwnChecks::new(header.participant),
+            own: OwnChecks::new(header.participant, lineage.genesis(), &holders),
             summary: Summary::found(lineage.genesis()),
             keys: Map::new(),
             participant: header.participant,
@@ -372,7 +372,7 @@ impl Pass<'_, '_> {
 
     fn leaf(&mut self, index: u64, bytes: Vec<u8>) {
         let entry = Entry::decode(&bytes).expect("every leaf was decoded before");
-        if !self.holders.audience(&entry).includes(self.participant) {
+        if !self.holders.audience(&entry).permits(self.participant) {
             let reason = reason!(
                 "the entry does not concern participant {0}",
                 self.participant
@@ -382,7 +382,7 @@ impl Pass<'_, '_> {
         match &entry {
             Entry::Event { signed, .. } => self.event(signed),
             Entry::Derived { fact, .. } => {
-                self.own.fact(index, fact, self.holders, self.findings);
+                self.own.fact(index, fact, self.findings);
             }
             Entry::Genesis(_)
             | Entry::Batch { .. }
@@ -428,7 +428,7 @@ impl Pass<'_, '_> {
             Role::Tenant(participant) | Role::Delegate(participant) => {
                 *participant == self.participant
             }
-            Role::Meter(meter) => self.holders.owners(*meter).iter().eq([&self.participant]),
+            Role::Meter(meter) => self.holders.is_sole_owner(*meter, self.participant),
             Role::Registrar | Role::Treasurer | Role::Regulator | Role::Clerk | Role::Node(_) => {
                 false
             }

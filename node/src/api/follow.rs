@@ -6,10 +6,12 @@ use axum::Json;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use wattle_client::api::{LogPage, Registry};
+use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::Action;
 use wattle_formats::holders::Holders;
 use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::DeliveryInterval;
 use wattle_reports::log::LogReader;
 use wattle_state::ledger::Ledger;
 use wattle_words::language::{Language, within};
@@ -113,7 +115,23 @@ async fn page(
             return Ok(page);
         }
 
-        let holders = holders(&ledger, &registry);
+        let entries = log.entries(&Vec::from_iter(from..page.next))?;
+        let mut holders = holders(&ledger, &registry);
+        // A backdated tariff concerns its payers, and only its event names the tariff.
+        for entry in &entries {
+            if let Entry::Derived {
+                fact: Fact::Billing(BillingFact::Backdated(change)),
+                ..
+            } = entry
+                && change.is_of_tariff()
+            {
+                log.entries(&[change.event])?
+                    .iter()
+                    .for_each(|it| holders.gather(it));
+                holders.gather(entry);
+            }
+        }
+
         let mut reader = LogReader::new(
             &holders,
             ledger.genesis().body().utc_offset_minutes,
@@ -123,7 +141,7 @@ async fn page(
             reader.line(0, &header);
         }
 
-        let entries = (from..).zip(log.entries(&Vec::from_iter(from..page.next))?);
+        let entries = (from..).zip(entries);
         let entries = entries
             .filter(|(_, it)| participant.is_none_or(|id| holders.audience(it).includes(id)));
         page.lines = within(language, || {
@@ -183,11 +201,25 @@ fn holders(ledger: &Ledger, registry: &Registry) -> Holders {
             from: record.until?,
         })
     });
+    let versions = registry.leases().into_iter().flat_map(|it| &it.versions);
+    let replaced = registry.leases().into_iter().flat_map(|it| &it.replaced);
+    let replaced = replaced.map(|&(point, lease)| (point, DeliveryInterval(0), Some(lease)));
+    let leases = versions.copied().chain(replaced);
+    let leases = leases.map(|(point, from, lease)| Action::SetLease { point, from, lease });
+    let landlords = registry
+        .month_terms
+        .iter()
+        .map(|row| Action::SetMonthClose {
+            from: row.from,
+            terms: row.terms,
+        });
     for action in tenants
         .chain(points)
         .chain(meters)
         .chain(handovers)
         .chain(ends)
+        .chain(leases)
+        .chain(landlords)
     {
         holders.accept(ledger.genesis().body().registrar, &action);
     }

@@ -162,6 +162,13 @@ pub struct Dispute {
     pub reason: String,
 }
 
+impl Backdated {
+    /// Whether the change is a tariff's new version.
+    pub fn is_of_tariff(&self) -> bool {
+        matches!(self.action.as_str(), "set_tariff" | "set_calendar_tariff")
+    }
+}
+
 impl BillingFact {
     /// The fact's name in snake case.
     pub fn name(&self) -> &'static str {

@@ -4,14 +4,15 @@
 //! the log, so [`Holders`] must have read all leaves first. The result is then independent of the
 //! reader's position. A view contains every leaf needed to reproduce the result for its own leaves.
 
+use crate::derived::{BillingFact, Fact};
 use crate::entry::Entry;
 use crate::event::{Action, SignedEvent};
 use crate::evidence::{Evidence, Subject};
 use crate::holders::Holders;
 use crate::keys::PublicKey;
 use crate::limits::EVIDENCE_RECORDED_BYTES_MAX;
-use crate::record::Audience;
-use crate::registration::{MeterId, ParticipantId, Role};
+use crate::record::{Audience, Record};
+use crate::registration::{MeterId, ParticipantId, Role, TariffId};
 use std::collections::BTreeSet;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
@@ -23,6 +24,8 @@ pub enum EntryAudience {
     Everyone,
     /// It is in the views of these participants.
     Participants(BTreeSet<ParticipantId>),
+    /// The same, but a view that was saved earlier can have it whoever its participant is.
+    Narrowed(BTreeSet<ParticipantId>),
 }
 
 impl EntryAudience {
@@ -35,12 +38,39 @@ impl EntryAudience {
         EntryAudience::Participants(BTreeSet::from([participant]))
     }
 
+    fn narrowed(self) -> EntryAudience {
+        self.participants()
+            .map_or(EntryAudience::Everyone, EntryAudience::Narrowed)
+    }
+
+    fn union(self, other: EntryAudience) -> EntryAudience {
+        match self.participants().zip(other.participants()) {
+            Some((own, others)) => EntryAudience::Participants(&own | &others),
+            None => EntryAudience::Everyone,
+        }
+    }
+
+    /// Those whom the entry concerns, or `None` if it concerns everyone.
+    pub fn participants(self) -> Option<BTreeSet<ParticipantId>> {
+        match self {
+            EntryAudience::Everyone => None,
+            EntryAudience::Participants(all) | EntryAudience::Narrowed(all) => Some(all),
+        }
+    }
+
     /// Whether the entry belongs into a participant's view.
     pub fn includes(&self, participant: ParticipantId) -> bool {
         match self {
             EntryAudience::Everyone => true,
-            EntryAudience::Participants(participants) => participants.contains(&participant),
+            EntryAudience::Participants(all) | EntryAudience::Narrowed(all) => {
+                all.contains(&participant)
+            }
         }
+    }
+
+    /// Whether a participant's view is valid with the entry.
+    pub fn permits(&self, participant: ParticipantId) -> bool {
+        matches!(self, EntryAudience::Narrowed(_)) || self.includes(participant)
     }
 }
 
@@ -53,10 +83,9 @@ impl Holders {
             | Entry::Seal { .. }
             | Entry::Voters { .. }
             | Entry::Recovery(_) => EntryAudience::Everyone,
-            Entry::Derived { participant, .. } => match participant {
-                Some(participant) => EntryAudience::one(*participant),
-                None => EntryAudience::Everyone,
-            },
+            Entry::Derived {
+                participant, fact, ..
+            } => participant.map_or_else(|| self.of_park_fact(fact).narrowed(), EntryAudience::one),
             Entry::Event { signed, .. } => match SignedEvent::parse(signed) {
                 Ok(event) => self.of_event(event.body().author, &event.body().action),
                 Err(_) => EntryAudience::offices(),
@@ -64,12 +93,33 @@ impl Holders {
         }
     }
 
+    /// Only the facts without energy or money are public, because a total can reveal one tenant.
+    fn of_park_fact(&self, fact: &Fact) -> EntryAudience {
+        match fact {
+            Fact::Billing(BillingFact::Backdated(change)) if change.is_of_tariff() => self
+                .backdated_tariff(change.event)
+                .map_or_else(EntryAudience::offices, |tariff| self.of_tariff(tariff)),
+            Fact::Billing(
+                BillingFact::Backdated(_)
+                | BillingFact::Locked { .. }
+                | BillingFact::Reopened { .. },
+            )
+            | Fact::MonthClosed { .. }
+            | Fact::SettlementHeld { .. }
+            | Fact::RunHeld { .. }
+            | Fact::MonthHeld { .. }
+            | Fact::EstimatesStand { .. }
+            | Fact::AuctionHalted { .. }
+            | Fact::KeyConvicted { .. }
+            | Fact::NodesConvicted { .. } => EntryAudience::Everyone,
+            _ => EntryAudience::offices(),
+        }
+    }
+
     fn of_event(&self, author: PublicKey, action: &Action) -> EntryAudience {
         match (self.role(&author), action) {
-            // Everyone needs rotated keys to verify later signatures, except those of other
-            // participants' delegates.
             (Some(Role::Delegate(participant)), _) => EntryAudience::one(participant),
-            (_, Action::RotateKey { .. }) => EntryAudience::Everyone,
+            (role @ Some(_), Action::RotateKey { .. }) => self.of_role(role).narrowed(),
             (Some(Role::Tenant(participant)), _) => EntryAudience::one(participant),
             (Some(Role::Meter(meter)), Action::SubmitReadings(readings)) => {
                 self.of_readings(meter, readings.iter().map(|item| item.interval))
@@ -91,40 +141,20 @@ impl Holders {
         }
     }
 
-    /// The audience of an office's action. The registry, prices and rules are visible to everyone.
+    /// The audience of an office's action. Everyone gets the park's nodes, rules and terms.
     fn of_office(&self, action: &Action) -> EntryAudience {
         match action {
-            Action::Register(_)
-            | Action::RegisterParticipant(_)
-            | Action::RegisterPoint(_)
-            | Action::RegisterMeter(_)
-            | Action::InstallMeter { .. }
-            | Action::AmendMeter(_)
-            | Action::RegisterBoundaryMeter(_)
-            | Action::RegisterNode(_)
+            Action::RegisterNode(_)
             | Action::SetNodeStanding { .. }
             | Action::Recovery(_)
             | Action::SetEdition(_)
-            | Action::SetIdentifiers(_)
-            | Action::AddKey { .. }
             | Action::RotateKey { .. }
-            | Action::RevokeKey { .. }
-            | Action::RevokeDelegate { .. }
-            | Action::LiftFreeze { .. }
-            | Action::EndPoint { .. }
-            | Action::AssignMeter { .. }
-            | Action::SetTariff { .. }
             | Action::SetCalendar(_)
-            | Action::SetCalendarTariff { .. }
             | Action::SetSpotTerms { .. }
             | Action::SetSpotPrices { .. }
             | Action::SetCapacity { .. }
-            | Action::SetContract { .. }
-            | Action::SetLease { .. }
             | Action::SetTrace { .. }
             | Action::SetGridTerms { .. }
-            | Action::SetGridLines { .. }
-            | Action::DeclareYearly { .. }
             | Action::SetTerms { .. }
             | Action::SetFactor { .. }
             | Action::ActivateRules { .. }
@@ -137,13 +167,45 @@ impl Holders {
             | Action::SetBillingTerms { .. }
             | Action::ApproveMonth { .. }
             | Action::WithdrawApproval { .. }
-            | Action::Backdate { .. }
-            | Action::CancelNote { .. }
-            | Action::AcceptSupply { .. }
-            | Action::CountersignNotes(_)
-            | Action::FollowLog { .. }
+            | Action::FollowLog { .. } => EntryAudience::Everyone,
+            Action::Register(items) => items
+                .iter()
+                .map(|item| self.of_office(&item.clone().into()))
+                .fold(EntryAudience::offices(), EntryAudience::union)
+                .narrowed(),
+            Action::Backdate { .. } => action
+                .backdated()
+                .map_or_else(EntryAudience::offices, |inner| self.of_office(&inner))
+                .narrowed(),
+            // Every bill names the landlord.
+            Action::RegisterParticipant(it) if self.is_landlord(it.id) => EntryAudience::Everyone,
+            Action::RegisterParticipant(it) => EntryAudience::one(it.id).narrowed(),
+            Action::RegisterPoint(point) => EntryAudience::one(point.participant).narrowed(),
+            Action::EndPoint { point, .. }
+            | Action::SetContract { point, .. }
+            | Action::SetLease { point, .. } => self.of_point(*point).narrowed(),
+            Action::RegisterMeter(meter) | Action::InstallMeter { meter, .. } => {
+                self.of_all_meter_owners(meter.id).narrowed()
+            }
+            Action::AssignMeter { meter, .. } => self.of_all_meter_owners(*meter).narrowed(),
+            Action::AmendMeter(it) => self.of_all_meter_owners(it.meter).narrowed(),
+            Action::SetIdentifiers(it) => self.of_all_meter_owners(it.meter).narrowed(),
+            Action::AddKey { role, .. } => self.of_role(Some(*role)).narrowed(),
+            Action::RevokeKey { key }
+            | Action::RevokeDelegate { key }
+            | Action::LiftFreeze { key } => self.of_role(self.role(key)).narrowed(),
+            Action::SetTariff { tariff, .. } | Action::SetCalendarTariff { tariff, .. } => {
+                self.of_tariff(*tariff).narrowed()
+            }
+            // These have the park's quantities, or lead to facts that go to those concerned.
+            Action::RegisterBoundaryMeter(_)
+            | Action::SetGridLines { .. }
+            | Action::DeclareYearly { .. }
             | Action::RecordUtilityBill { .. }
-            | Action::ReverseUtilityBill { .. } => EntryAudience::Everyone,
+            | Action::ReverseUtilityBill { .. }
+            | Action::CancelNote { .. }
+            | Action::CountersignNotes(_)
+            | Action::AcceptSupply { .. } => EntryAudience::offices().narrowed(),
             Action::Deposit { participant, .. }
             | Action::Withdraw { participant, .. }
             | Action::ReversePayment { participant, .. }
@@ -168,7 +230,7 @@ impl Holders {
             Action::Record(record) => match record.audience {
                 Audience::Office => EntryAudience::offices(),
                 Audience::Participant(participant) => EntryAudience::one(participant),
-                Audience::Everyone => EntryAudience::Everyone,
+                Audience::Everyone => self.of_public_record(record).narrowed(),
             },
             // One list names the payments of many tenants.
             Action::ConfirmDeposits(_) => EntryAudience::offices(),
@@ -204,6 +266,48 @@ impl Holders {
             | Action::RecordCheckpoint { .. }
             | Action::RecordEvidence { .. } => EntryAudience::offices(),
         }
+    }
+
+    /// A record that is addressed to everyone can still be about one point, meter or tariff.
+    fn of_public_record(&self, record: &Record) -> EntryAudience {
+        let point = (record.replaced_lease().map(|(point, _)| point))
+            .or_else(|| Some(record.plant_rating()?.point))
+            .or_else(|| Some(record.feed_in_price()?.point));
+        let tariff = (record.band_names().map(|names| names.tariff))
+            .or_else(|| Some(record.average_price()?.tariff));
+
+        match record.kind {
+            Record::REPLACED_LEASE | Record::PLANT_RATING | Record::FEED_IN_PRICE => {
+                point.map_or_else(EntryAudience::offices, |point| self.of_point(point))
+            }
+            Record::BAND_NAMES | Record::AVERAGE_PRICE => {
+                tariff.map_or_else(EntryAudience::offices, |tariff| self.of_tariff(tariff))
+            }
+            Record::DERIVED_ENTRIES => record
+                .derived_entries()
+                .iter()
+                .map(|entry| self.of_all_meter_owners(entry.meter))
+                .fold(EntryAudience::offices(), EntryAudience::union),
+            Record::DEMAND_LINE | Record::MAIN_METER => EntryAudience::offices(),
+            _ => EntryAudience::Everyone,
+        }
+    }
+
+    /// Everyone needs the offices' and the nodes' keys to verify their signatures.
+    fn of_role(&self, role: Option<Role>) -> EntryAudience {
+        match role {
+            Some(Role::Tenant(own) | Role::Delegate(own)) => EntryAudience::one(own),
+            Some(Role::Meter(meter)) => self.of_all_meter_owners(meter),
+            Some(
+                Role::Registrar | Role::Treasurer | Role::Regulator | Role::Clerk | Role::Node(_),
+            ) => EntryAudience::Everyone,
+            None => EntryAudience::offices(),
+        }
+    }
+
+    fn of_tariff(&self, tariff: TariffId) -> EntryAudience {
+        self.payers(tariff)
+            .map_or(EntryAudience::Everyone, EntryAudience::Participants)
     }
 
     /// Conflicting tree heads concern everyone. Conflicting events are as private as the events.

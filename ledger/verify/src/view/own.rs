@@ -1,12 +1,15 @@
 //! Checks a participant's trades and settlements against each other within their view.
 //!
 //! A replay needs every leaf, but one participant's leaves must still be consistent: their trades
-//! sum to the positions that were settled, and each settled interval has a settlement for each of
-//! their points. This detects most leaves omitted from a view.
+//! sum to the positions that were settled, and the settlements of each of their points have no
+//! gap. This detects most leaves omitted from a view.
+
+use std::ops::Range;
 
 use crate::claim::{Claim, Findings};
 use wattle_formats::derived::{BillingFact, BundleState, Fact, Run};
 use wattle_formats::event::OrderItem;
+use wattle_formats::genesis::Genesis;
 use wattle_formats::holders::Holders;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
@@ -18,16 +21,18 @@ use wattle_ordered::{Map, Set};
 
 type IntervalPoint = (DeliveryInterval, PointId);
 
-/// One participant's trades that are not settled yet, and points settled in the present interval.
+/// One participant's trades that are not settled yet, and how far its points are settled.
 #[derive(Debug)]
 pub(super) struct OwnChecks {
-    participant: ParticipantId,
     trades: Map<IntervalPoint, NetTrades>,
-    settled: Set<IntervalPoint>,
-    /// Settlements that the view lacks, unless a later entry shows that the point was backdated.
+    /// The intervals that each point has yet to be settled in.
+    due: Map<PointId, Range<u64>>,
+    /// The latest interval that is known to be settled, and the entry that shows it.
+    latest: Option<(DeliveryInterval, u64)>,
+    /// The intervals in which nobody was settled.
+    held: Set<DeliveryInterval>,
+    /// The start of each gap, unless a later entry shows that the point was backdated.
     missing: Map<IntervalPoint, u64>,
-    /// The last interval whose gate closed before a point was backdated.
-    backdated: Map<PointId, DeliveryInterval>,
     /// The number of trade legs read, including each leg of a block order.
     pub(super) legs: u64,
 }
@@ -40,25 +45,30 @@ struct NetTrades {
 }
 
 impl OwnChecks {
-    pub(super) fn new(participant: ParticipantId) -> OwnChecks {
+    pub(super) fn new(
+        participant: ParticipantId,
+        genesis: &Genesis,
+        holders: &Holders,
+    ) -> OwnChecks {
+        let own = holders
+            .points()
+            .filter(|(_, it)| it.participant == participant);
+        let due = own.map(|(point, it)| {
+            let first = it.from.max(genesis.body().first_interval);
+            (point, first.0..it.end.map_or(u64::MAX, |end| end.0))
+        });
         OwnChecks {
-            participant,
             trades: Map::new(),
-            settled: Set::new(),
+            due: due.collect(),
+            latest: None,
+            held: Set::new(),
             missing: Map::new(),
-            backdated: Map::new(),
             legs: 0,
         }
     }
 
     /// Processes a fact about the participant or the park.
-    pub(super) fn fact(
-        &mut self,
-        index: u64,
-        fact: &Fact,
-        holders: &Holders,
-        findings: &mut Findings,
-    ) {
+    pub(super) fn fact(&mut self, index: u64, fact: &Fact, findings: &mut Findings) {
         match fact {
             Fact::OrderClosed {
                 item,
@@ -97,16 +107,18 @@ impl OwnChecks {
                 postings,
                 ..
             } => {
-                let place = (*interval, *point);
-                self.settled.insert(place);
-                let traded = self.trades.remove(&place).unwrap_or_default();
+                self.reach(*interval, index);
+                self.skip_through(*point, *interval);
+                let traded = self.trades.remove(&(*interval, *point)).unwrap_or_default();
                 check_line(index, line, postings, traded, findings);
             }
             Fact::IntervalSettled {
                 interval,
                 run: Run::Initial,
                 ..
-            } => self.check_complete(index, *interval, holders),
+            }
+            | Fact::MonthClosed { last: interval, .. } => self.reach(*interval, index),
+            Fact::SettlementHeld { interval, .. } => _ = self.held.insert(*interval),
             Fact::Billing(BillingFact::Supplied {
                 interval,
                 point,
@@ -127,7 +139,7 @@ impl OwnChecks {
                 if let Some(point) = change.point {
                     self.missing
                         .retain(|(at, other), _| *other != point || *at < change.first);
-                    self.backdated.insert(point, change.last);
+                    self.skip_through(point, change.last);
                 }
             }
             _ => {}
@@ -156,24 +168,36 @@ impl OwnChecks {
         self.legs += 1;
     }
 
-    /// Records the participant's active points that have no settlement for a settled interval.
-    fn check_complete(&mut self, index: u64, interval: DeliveryInterval, holders: &Holders) {
-        for (point, held) in holders.points() {
-            let is_due = held.participant == self.participant
-                && held.takes_part(interval)
-                && self
-                    .backdated
-                    .get(&point)
-                    .is_none_or(|last| interval > *last);
-            if is_due && !self.settled.contains(&(interval, point)) {
-                self.missing.insert((interval, point), index);
-            }
+    /// Notes that an interval is settled, so that every earlier one must be.
+    fn reach(&mut self, interval: DeliveryInterval, index: u64) {
+        if self.latest.is_none_or(|(latest, _)| latest < interval) {
+            self.latest = Some((interval, index));
+            self.check_complete(interval.0, index);
         }
-        self.settled.retain(|(settled, _)| *settled > interval);
+    }
+
+    fn skip_through(&mut self, point: PointId, last: DeliveryInterval) {
+        if let Some(due) = self.due.get_mut(&point) {
+            due.start = due.start.max(last.0.saturating_add(1));
+        }
+    }
+
+    /// Records the points that lack a settlement before `end`.
+    fn check_complete(&mut self, end: u64, index: u64) {
+        for (point, due) in &mut self.due {
+            let mut gap = (due.start..due.end.min(end)).map(DeliveryInterval);
+            if let Some(first) = gap.find(|at| !self.held.contains(at)) {
+                self.missing.insert((first, *point), index);
+            }
+            due.start = due.start.max(end);
+        }
     }
 
     /// Reports the settlements that are still missing at the end of the view.
-    pub(super) fn finish(&self, findings: &mut Findings) {
+    pub(super) fn finish(&mut self, findings: &mut Findings) {
+        if let Some((latest, index)) = self.latest {
+            self.check_complete(latest.0.saturating_add(1), index);
+        }
         for ((interval, point), index) in &self.missing {
             let reason = format!(
                 "{interval} was settled, but the view is missing the settlement for point {}",

@@ -10,7 +10,6 @@ use wattle_formats::event::{Action, OrderItem, SignedEvent};
 use wattle_formats::holders::Holders;
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
-use wattle_formats::view::EntryAudience;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::order::Side;
 use wattle_market::settlement::Tranches;
@@ -69,7 +68,7 @@ impl<'a> LogReader<'a> {
         line.kind = entry.kind().to_owned();
         line.text = line.kind.clone();
         line.is_sealed = index < self.sealed;
-        if let EntryAudience::Participants(all) = self.holders.audience(entry) {
+        if let Some(all) = self.holders.audience(entry).participants() {
             line.participants.extend(all);
         }
 

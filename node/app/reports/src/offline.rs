@@ -37,7 +37,7 @@ pub struct LoggedAccounts {
     genesis: Genesis,
     registry: Registry,
     accounts: BTreeMap<ParticipantId, LoggedAccount>,
-    /// Retroactive changes and resale caps, which concern the whole park.
+    /// Retroactive changes, approvals and resale caps, which concern the whole park.
     park: Vec<(u64, Fact)>,
     changes: ChangeDetails,
     holders: Holders,
@@ -169,9 +169,7 @@ impl LoggedAccounts {
                 ..
             } => self.post(id, index, fact),
             Entry::Derived {
-                fact:
-                    fact @ (Fact::Billing(BillingFact::Backdated(_) | BillingFact::Closed(_))
-                    | Fact::ResaleCapped { .. }),
+                fact: fact @ (Fact::Billing(BillingFact::Backdated(_)) | Fact::ResaleCapped { .. }),
                 ..
             } => {
                 self.park.push((index, fact));
@@ -181,7 +179,8 @@ impl LoggedAccounts {
                 ..
             } => match fact {
                 BillingFact::Locked { month, .. } => {
-                    self.first_unlocked = Some(LocalMonth(month.0 + 1))
+                    self.first_unlocked = Some(LocalMonth(month.0 + 1));
+                    self.park.push((index, fact.into()));
                 }
                 BillingFact::Reopened { month } => self.first_unlocked = Some(month),
                 _ => {}

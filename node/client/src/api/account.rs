@@ -180,7 +180,7 @@ impl BillDetails {
                         });
                     }
                     BillingFact::Billed(bill) => billed = Some((*leaf, (**bill).clone())),
-                    BillingFact::Closed(summary) => is_unapproved = !summary.is_approved,
+                    BillingFact::Locked { is_approved, .. } => is_unapproved = !is_approved,
                     _ => {}
                 },
                 _ => {}

@@ -1,7 +1,8 @@
 //! Tampers with a participant's view, with or without the nodes' keys.
 //!
 //! Each class of forgery names the check that must fail. Omissions that a view cannot reveal are
-//! out of scope: a key's last event, or a park entry that nothing else in the view depends on.
+//! out of scope: a key's last event, the latest settlement, or a park entry that nothing else in
+//! the view depends on.
 
 use wattle_ordered::Set;
 
@@ -129,10 +130,14 @@ impl Forger {
                 )
             }
             2 => {
-                let others = (0..self.leaves() as u64)
-                    .filter(|other| leaves.iter().all(|(own, _)| own != other));
-                let others: Vec<u64> = others.collect();
-                let other = others[rng.below(others.len())];
+                // A view that was saved earlier can have the narrowed leaves.
+                let holders = gather(&self.files).expect("the honest export can be read");
+                let is_foreign = |leaf: &[u8]| {
+                    Entry::decode(leaf).is_ok_and(|it| !holders.audience(&it).permits(participant))
+                };
+                let others = (0..).zip(self.recording.leaves());
+                let others = Vec::from_iter(others.filter(|it| is_foreign(it.1)).map(|it| it.0));
+                let other: u64 = others[rng.below(others.len())];
                 let place = leaves.partition_point(|(own, _)| *own < other);
                 let leaf = self.recording.leaves()[usize::try_from(other).ok()?].clone();
                 leaves.insert(place, (other, leaf));
@@ -142,8 +147,20 @@ impl Forger {
                 )
             }
             3 => {
+                let settled = |fact: &Fact| match fact {
+                    Fact::PointSettled { interval, .. } => Some(*interval),
+                    _ => None,
+                };
+                let latest =
+                    leaves
+                        .iter()
+                        .rev()
+                        .find_map(|(_, leaf)| match Entry::decode(leaf) {
+                            Ok(Entry::Derived { fact, .. }) => settled(&fact),
+                            _ => None,
+                        })?;
                 let place = pick(&leaves, rng, |fact| {
-                    matches!(fact, Fact::PointSettled { .. })
+                    settled(fact).is_some_and(|at| at < latest)
                 })?;
                 let (index, _) = leaves.remove(place);
                 (

@@ -42,6 +42,7 @@ pub(super) fn genesis_registry(genesis: &Genesis, log: Extent) -> Registry {
         bounds_later: None,
         halted: false,
         billing: None,
+        neighborhood: None,
         log,
     };
     for action in genesis.founding_actions() {
