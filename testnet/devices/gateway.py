@@ -136,7 +136,7 @@ def commission(devices: list[str]) -> None:
     wattle("registrar start")
     wattle(f"registrar tariff set 1 --uniform 0.8 --from {FIRST}")
     wattle("registrar participant tenant")
-    if not json.loads(get(API, "/v1/registry")).get("billing"):
+    if not json.loads(get(API, "/v1/park")).get("billing"):
         wattle(f"registrar rules activate billing --from {FIRST}")
     key = re.findall("[0-9a-f]{64}", wattle("key new --no-passphrase"))[0]
     wattle(f"registrar key add {key} --tenant tenant")

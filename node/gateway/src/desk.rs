@@ -16,7 +16,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use wattle_client::api::HELD_NOTICE;
-use wattle_client::api::{ItemOutcome, Registry, Status};
+use wattle_client::api::{ItemOutcome, Status};
 use wattle_client::clock::ClockSettings;
 use wattle_client::outbox::OutboxError;
 use wattle_client::roster::Roster;
@@ -209,7 +209,6 @@ impl Uplink {
                 || real.elapsed() >= REGISTRY_AGE_MAX
                 || is_troubled && real.elapsed() >= REGISTRY_RETRY
         });
-        let registry = is_stale.then(|| self.client.registry()).transpose()?;
         if is_stale {
             self.learn_addresses()?;
         }
@@ -219,9 +218,11 @@ impl Uplink {
         waiting.extend(self.outbox.keys_to_recover(&self.client)?);
         self.deliver_retired(&waiting, status.park_time_ms)?;
         for meter in &self.meters {
-            let refreshed = registry
-                .as_ref()
-                .map_or(Ok(()), |all| self.refresh(meter, all, &status));
+            let refreshed = if is_stale {
+                self.refresh(meter, &status)
+            } else {
+                Ok(())
+            };
             let result = refreshed.and_then(|()| self.serve(meter, &waiting, status.park_time_ms));
             let meter = lock(meter);
             match result {
@@ -294,13 +295,27 @@ impl Uplink {
         Ok(status)
     }
 
-    fn refresh(
-        &self,
-        meter: &Mutex<Meter>,
-        registry: &Registry,
-        status: &Status,
-    ) -> Result<(), UplinkError> {
+    /// A client that signs with a meter's key.
+    fn client_of(&self, meter: &Mutex<Meter>) -> Result<Client, ClientError> {
+        let credentials = Credentials {
+            park: self.nodes.park,
+            key: lock(meter).key().clone(),
+        };
+        Ok(self
+            .nodes
+            .client(&self.nodes.urls)?
+            .with_credentials(credentials))
+    }
+
+    /// Reads a meter's registration, which only its own key may.
+    fn refresh(&self, meter: &Mutex<Meter>, status: &Status) -> Result<(), UplinkError> {
         let id = lock(meter).id();
+        let registry = match self.client_of(meter)?.registry() {
+            Err(ClientError::Problem(problem)) if problem.status == 403 => {
+                return Err(UplinkError::Unregistered(id));
+            }
+            answer => answer?,
+        };
         let own = registry.meters.iter().find(|one| one.id == id);
         let main = registry.boundary.iter().find(|one| one.id == id);
         let found = own
@@ -423,18 +438,8 @@ impl Uplink {
         first: DeliveryInterval,
         last: DeliveryInterval,
     ) -> Result<View, UplinkError> {
-        let (id, key) = {
-            let meter = lock(meter);
-            (meter.id(), meter.key().clone())
-        };
-        let credentials = Credentials {
-            park: self.nodes.park,
-            key,
-        };
-        let client = self
-            .nodes
-            .client(&self.nodes.urls)?
-            .with_credentials(credentials);
+        let id = lock(meter).id();
+        let client = self.client_of(meter)?;
         let fetch = |first, last| {
             client
                 .registers(id, first, last)
