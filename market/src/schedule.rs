@@ -24,6 +24,17 @@ pub enum Rates<'a> {
     Calendar(&'a CalendarTariff, DayKind),
 }
 
+/// The prices that follow from all points' tariffs together.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ParkPrices {
+    /// See [`PriceSchedule::terms`].
+    pub terms: ParkTerms,
+    /// See [`PriceSchedule::shortfall`].
+    pub shortfall: Price,
+    /// See [`PriceSchedule::collateral`].
+    pub collateral: CollateralPrices,
+}
+
 /// Looks up the signed records that apply in an interval.
 pub trait PriceRecords {
     /// The fixed feed-in, export and wheeling prices.
@@ -43,6 +54,11 @@ pub trait PriceRecords {
     /// Whether the valley deduction replaces the cap on the feed-in price (rules.md, section 33).
     fn is_metered(&self, _at: DeliveryInterval) -> bool {
         false
+    }
+
+    /// The park's prices as a node stated them, for records that lack the other points' tariffs.
+    fn stated(&self, _at: DeliveryInterval) -> Option<ParkPrices> {
+        None
     }
 }
 
@@ -98,7 +114,10 @@ impl<R: PriceRecords> PriceSchedule<R> {
 
     /// The feed-in, export and wheeling prices that gate closure will record.
     pub fn terms(&self, at: DeliveryInterval) -> ParkTerms {
-        self.capped(at, self.uncapped_terms(at), self.retail_prices(at))
+        match self.records.stated(at) {
+            Some(stated) => stated.terms,
+            None => self.capped(at, self.uncapped_terms(at), self.retail_prices(at)),
+        }
     }
 
     /// The feed-in, export and wheeling prices before the fairness cap.
@@ -128,8 +147,12 @@ impl<R: PriceRecords> PriceSchedule<R> {
 
     /// The highest of the uncapped feed-in price and all retail prices (rules.md, section 8).
     pub fn shortfall(&self, at: DeliveryInterval) -> Price {
-        self.uncapped_terms(at)
-            .shortfall_price(self.retail_prices(at))
+        match self.records.stated(at) {
+            Some(stated) => stated.shortfall,
+            None => self
+                .uncapped_terms(at)
+                .shortfall_price(self.retail_prices(at)),
+        }
     }
 
     /// Under spot pricing, the highest possible shortfall price and the lowest excess price.
@@ -143,6 +166,10 @@ impl<R: PriceRecords> PriceSchedule<R> {
 
     /// The prices at which the ledger reserves collateral.
     pub fn collateral(&self, at: DeliveryInterval) -> CollateralPrices {
+        if let Some(stated) = self.records.stated(at) {
+            return stated.collateral;
+        }
+
         let wheeling = self.records.fixed_terms(at).wheeling;
         let (shortfall, surcharge) = match self.spot_extremes(at) {
             Some((high, low)) => (high.max(Price::ZERO), wheeling.max(Price(-low.0))),

@@ -19,6 +19,7 @@ mod certificate;
 mod changes;
 mod clock;
 mod closing_balance;
+mod contributors;
 mod corrections;
 mod days;
 mod declarations;
@@ -48,6 +49,7 @@ mod months;
 mod notice;
 mod openapi;
 mod operation;
+mod outlook;
 mod pages;
 mod park;
 mod paths;
@@ -75,7 +77,7 @@ pub use green::GreenCache;
 pub(crate) use green::refresh_green;
 pub use openapi::description;
 pub use pages::Live;
-pub use server::serve;
+pub use server::{Security, serve};
 pub use traffic::Traffic;
 
 use crate::event_loop::{Handle, SharedClock, View};
@@ -141,8 +143,6 @@ pub struct Shared {
     pub display_name: Option<String>,
     /// The address for links that leave the node, without a trailing slash.
     pub public_url: Option<String>,
-    /// Whether anonymous visitors get no names and asset numbers.
-    pub hide_names: bool,
     /// Delivers alerts.
     pub webhooks: Arc<Webhooks>,
     /// This node.

@@ -56,14 +56,15 @@ pub struct RawConfig {
     /// The API's TLS settings. Without them, it serves plain HTTP.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<RawTls>,
-    /// Whether a node that has served TLS may start with plain HTTP.
+    /// Whether a node without a certificate serves other computers, and starts although it has
+    /// served TLS.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub allow_http: bool,
     /// The address at which browsers reach this node, for invitations and alerts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_url: Option<String>,
-    /// Whether anonymous visitors get no tenant names and meter asset numbers.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    /// Ignored, because names are always private. A stored file can have it.
+    #[serde(default, skip_serializing)]
     pub hide_names: bool,
     /// A publicly trusted certificate for that address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -216,8 +217,8 @@ pub struct Config {
     pub tls: Option<Tls>,
     /// The address at which browsers reach this node, without a trailing slash.
     pub public_url: Option<String>,
-    /// Whether anonymous visitors get no tenant names and meter asset numbers.
-    pub hide_names: bool,
+    /// Whether other computers are served without TLS.
+    pub allow_http: bool,
     /// Destinations for alerts.
     pub webhooks: Vec<Arc<Webhook>>,
     /// The listen address for peers.
@@ -438,7 +439,7 @@ impl RawConfig {
             api_listen,
             tls,
             public_url,
-            hide_names: self.hide_names,
+            allow_http: self.allow_http,
             webhooks,
             p2p_listen,
             peers: peers

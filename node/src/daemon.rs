@@ -296,6 +296,10 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
                 tokio::spawn(certificate.watch_for_renewal(handle, data_dir, stopped.clone()));
             }
         }
+        None if !config.allow_http => tracing::warn!(
+            "the API serves only this computer, with plain HTTP; see \
+             docs/guides/operator/tls.md to enable TLS"
+        ),
         None => tracing::warn!(
             "the API uses plain HTTP, so traffic can be read or modified in transit; see \
              docs/guides/operator/tls.md to enable TLS"
@@ -324,7 +328,6 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         genesis: config.genesis,
         display_name: config.display_name,
         public_url: config.public_url,
-        hide_names: config.hide_names,
         webhooks: Arc::clone(&webhooks),
         traffic: Arc::clone(&traffic),
         version,
@@ -346,7 +349,12 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         tokio::spawn(api.clone().scan_alerts());
     }
     let router = api::router(api);
-    let server = tokio::spawn(api::serve(listener, router, traffic, tls, stopped));
+    let security = match tls {
+        Some(tls) => api::Security::Tls(tls),
+        None if config.allow_http => api::Security::Plain,
+        None => api::Security::Loopback,
+    };
+    let server = tokio::spawn(api::serve(listener, router, traffic, security, stopped));
     write_ready_file(&ready_file, api_addr, p2p_addr)?;
 
     let displaced = async {

@@ -47,14 +47,9 @@ pub struct RawTls {
     pub certificate: PathBuf,
     /// The certificate's private key, in PEM.
     pub key: PathBuf,
-    /// Whether the API speaks plain HTTP until its first certificate is installed.
-    #[serde(default, skip_serializing_if = "is_false")]
+    /// Ignored, because every certificate may be installed later. A stored file can have it.
+    #[serde(default, skip_serializing)]
     pub optional: bool,
-}
-
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
-fn is_false(value: &bool) -> bool {
-    !value
 }
 
 /// The API's certificate and private key.
@@ -146,7 +141,7 @@ impl fmt::Debug for Tls {
 }
 
 impl Tls {
-    /// Like [`Tls::load`], but returns `None` if an optional certificate is missing.
+    /// Like [`Tls::load`], but returns `None` if the certificate is missing.
     ///
     /// # Errors
     /// A [`TlsError`] that says what to do next.
@@ -156,11 +151,8 @@ impl Tls {
         passphrase: Option<Zeroizing<String>>,
     ) -> Result<Option<Tls>, TlsError> {
         match Tls::load(raw, folder, passphrase) {
-            Err(TlsError::Missing { path }) if raw.optional => {
-                tracing::warn!(
-                    path = %path.display(),
-                    "the API certificate is missing; install it and restart the node"
-                );
+            Err(missing @ TlsError::Missing { .. }) => {
+                tracing::warn!("{missing}, and restart the node");
                 Ok(None)
             }
             loaded => loaded.map(Some),

@@ -10,7 +10,7 @@ mod leadership;
 mod market;
 mod pace;
 
-pub use market::{ClearingResult, Figures};
+pub use market::Figures;
 
 use alarm::Alarms;
 use clock::Offset;

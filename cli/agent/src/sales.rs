@@ -18,6 +18,8 @@ pub const DAYS_BACK: u64 = 28;
 const DAYS_MAX: usize = 5;
 /// The first offer is the neighbors' connection ratings divided by this.
 const FIRST_OFFER_DIVISOR: u32 = 20;
+/// Private ratings count as the point's own times this, so that it first offers a fifth of its own.
+const ASSUMED_IMPORT_FACTOR: u32 = 4;
 
 /// The past that a peak target judges by: the week before today.
 const PAST: u64 = 8 * DeliveryInterval::PER_DAY;
@@ -47,10 +49,10 @@ pub struct Sales {
 }
 
 impl Demand {
-    /// Reads the line of a point in the pool. `volume` is all that the pool traded then. Returns
-    /// `None` if the line shows nothing about the neighbors.
+    /// Reads the line of a point in the pool. `has_traded` is whether the pool traded then.
+    /// Returns `None` if the line shows nothing about the neighbors.
     #[must_use]
-    pub fn of(line: &PointSettlement, volume: WattHours) -> Option<Demand> {
+    pub fn of(line: &PointSettlement, has_traded: bool) -> Option<Demand> {
         let has_offered = line.tranches.green.0 + line.tranches.other.0 > 0;
         let is_supplied = line.tranches.need.0 > 0 && line.unmatched.need.0 == 0;
 
@@ -59,7 +61,7 @@ impl Demand {
             Some(Demand::Met(WattHours::ZERO))
         } else if line.unmatched.other.0 > 0 {
             Some(Demand::Met(line.pool.other))
-        } else if has_offered || line.unmatched.need.0 > 0 || volume == WattHours::ZERO {
+        } else if has_offered || line.unmatched.need.0 > 0 || !has_traded {
             Some(Demand::Open(line.pool.other))
         } else {
             None
@@ -68,12 +70,14 @@ impl Demand {
 }
 
 impl Ratings {
-    /// The point's own export rating, and the sum of the connections that may buy from it.
+    /// The point's own export rating, and the sum of the connections that may buy from it, unless
+    /// that is private.
     #[must_use]
-    pub fn new(own_export_watts: u32, neighbors_import_watts: u32) -> Ratings {
+    pub fn new(own_export_watts: u32, neighbors_import_watts: Option<u32>) -> Ratings {
+        let assumed = own_export_watts.saturating_mul(ASSUMED_IMPORT_FACTOR);
         Ratings {
             own_export: own_export_watts,
-            neighbors_import: neighbors_import_watts,
+            neighbors_import: neighbors_import_watts.unwrap_or(assumed),
         }
     }
 
@@ -95,6 +99,12 @@ impl Ratings {
 }
 
 impl Sales {
+    /// The first and the last interval whose prices [`Sales::expect`] asks for.
+    #[must_use]
+    pub fn period(now: DeliveryInterval) -> (DeliveryInterval, DeliveryInterval) {
+        (now.minus(PAST), now.plus(HORIZON as u64 - 1))
+    }
+
     /// The sales of the next 48 hours, and what the same offers would have sold in the last week.
     /// `price` is the pool's expected price for stored energy, and
     /// `demand` is asked about intervals before `now`.
@@ -120,8 +130,8 @@ impl Sales {
             Some((price(at)?, quantity))
         };
 
-        let first = now.minus(PAST);
-        let intervals = (first.0..now.0 + HORIZON as u64).map(DeliveryInterval);
+        let (first, last) = Sales::period(now);
+        let intervals = (first.0..=last.0).map(DeliveryInterval);
         Sales {
             first,
             quarters: intervals.map(sale).collect(),
@@ -159,7 +169,7 @@ mod tests {
 
     #[test]
     fn offer_doubles_while_everything_sells_and_stops_at_what_was_bought() {
-        let ratings = Ratings::new(400_000, 2_000_000);
+        let ratings = Ratings::new(400_000, Some(2_000_000));
         let kwh = |earlier: &[Demand]| {
             let quantity = ratings.quantity(earlier.iter().copied());
             quantity.map(|it| it.0 / 1_000)

@@ -64,11 +64,12 @@ pub(crate) fn run(
             tr!("omit --month to list the closed months"),
         ));
     }
-    let registry = park.registry()?;
+    let registry = client.registry()?;
     let if_none = match (registry.month_close_from, &registry.billing) {
         (None, _) => {
             tr!("month close is not active; the registrar can run: wattle registrar start")
         }
+        _ if months.grid.is_none() => tr!("no closed month to show"),
         (_, Some(_)) => tr!("no month is closed yet; a month closes 72 hours after its approval"),
         _ => {
             tr!("no month is closed yet; month close follows final settlement, at 00:00 on the 8th")
@@ -276,6 +277,11 @@ fn write(writer: &mut dyn Write, report: &MonthsReport, if_none: &str) -> io::Re
         writeln!(writer)?;
         grid_table(&months.months).write(writer, "")?;
     }
+    if months.grid.is_none() {
+        let text = tr!("A month is left out if its totals would reveal a neighbor's bill.");
+        return paragraph(writer, &text);
+    }
+
     writeln!(writer)?;
     let mut accounts = Table::new(&[&tr!("account"), &tr!(">balance, CNY")]);
     for (name, balance) in [
@@ -284,7 +290,7 @@ fn write(writer: &mut dyn Write, report: &MonthsReport, if_none: &str) -> io::Re
         (tr!("fees"), months.fees),
         (tr!("billing difference"), months.residue),
     ] {
-        accounts.row(vec![name, yuan(balance)]);
+        accounts.row(vec![name, yuan(balance.unwrap_or_default())]);
     }
     accounts.write(writer, "")
 }

@@ -60,11 +60,6 @@ pub(crate) fn run(
     }
     let key = park.key(TREASURER_KEY)?;
     let client = park.private_client(key.clone());
-    // Only a signed request gets the whole lines of the utility's bills.
-    let registry = match command {
-        TreasurerCommand::Month(TreasurerMonthCommand::Bill(_)) => client.registry()?,
-        _ => registry,
-    };
     let treasury = Treasury {
         park: &park,
         registry: &registry,

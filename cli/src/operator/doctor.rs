@@ -50,7 +50,7 @@ struct Observations {
     membership: Vec<Problem>,
     /// The active keys that a lost computer may have held.
     exposed_keys: usize,
-    /// The registry, from the first node that answers.
+    /// The registry, or only its public part if no key is at hand.
     registry: Option<Registry>,
     /// The park that the data directory is pinned to.
     pinned: Option<Hash>,
@@ -227,7 +227,7 @@ fn observe(reminders: Reminders, settings: &Settings) -> Result<Observations, Fa
         // Assume that the node read its clock halfway through the round trip.
         let now = before + (wall_ms() - before) / 2;
         if registry.is_none() && status.is_ok() {
-            registry = client.registry().ok();
+            registry = client.park().ok();
             addresses = client.addresses().unwrap_or_default().nodes;
         }
         let theirs = status.as_ref().map_or(0, |status| status.park_time_ms.0);
@@ -256,8 +256,8 @@ fn observe(reminders: Reminders, settings: &Settings) -> Result<Observations, Fa
     };
 
     let faults = faults::fetch(&nodes, settings)?;
-    if registry.as_ref().is_some_and(Registry::hides_names) {
-        registry = named_registry(&faults, settings).or(registry);
+    if registry.is_some() && pinned.is_some() {
+        registry = signed_registry(&faults, settings).or(registry);
     }
     let statuses = Vec::from_iter(nodes.iter().filter_map(|node| node.status.as_ref().ok()));
     Ok(Observations {
@@ -275,16 +275,16 @@ fn observe(reminders: Reminders, settings: &Settings) -> Result<Observations, Fa
     })
 }
 
-/// The registry with the tenants' names, unless only they would cause a passphrase prompt.
-fn named_registry(faults: &[Fault], settings: &Settings) -> Option<Registry> {
+/// The registry with the tenants and their tariffs, unless only it would cause a passphrase prompt.
+fn signed_registry(faults: &[Fault], settings: &Settings) -> Option<Registry> {
     let park = park::Park::open(settings).ok()?;
-    let is_open = |name| {
-        let path = settings.key_path(name);
-        path.is_ok_and(|it| matches!(park.key_unasked(&it), Ok(Some(_))))
-    };
-    let was_unlocked = faults.iter().any(|it| it.code.has_private_details());
-    let is_wanted = was_unlocked || !faults.is_empty() && is_open(park::TREASURER_KEY);
-    is_wanted.then(|| park.registry().ok())?
+    if faults.iter().any(|it| it.code.has_private_details()) {
+        return park.registry().ok();
+    }
+
+    let mut names = park::READER_KEYS.into_iter();
+    let key = names.find_map(|name| park.key_unasked(&settings.key_path(name).ok()?).ok()?)?;
+    park.private_client(key).registry().ok()
 }
 
 /// The modes of the data directory, if it exists, and of the key files in it and in `keys/`.

@@ -7,6 +7,7 @@ pub(crate) mod market;
 pub(crate) mod park;
 pub(crate) mod receipts;
 pub(crate) mod records;
+pub(crate) mod registry;
 #[cfg(test)]
 pub(crate) mod registry_fixture;
 pub(crate) mod restore;

@@ -25,7 +25,6 @@ use crate::shared::changes::failed_orders;
 use crate::shared::changes::review::Consent;
 use crate::shared::changes::review::Gate;
 use crate::shared::changes::review::order_key;
-use crate::shared::client::market::pool_history;
 use crate::shared::client::park::{Park, RangeArgs, RecordedEvent, TENANT_KEY};
 use crate::shared::client::trader::with_trader;
 use crate::shared::files::settings::Settings;
@@ -86,14 +85,9 @@ fn place(
         }
     }
 
-    let plan = with_trader(
-        key.as_ref(),
-        None,
-        &pool_history(park)?,
-        park,
-        &registry,
-        |trader| submit_block(point, &legs, args.limit, trader, park.office(&registry)),
-    )??;
+    let plan = with_trader(key.as_ref(), None, park, &registry, |trader| {
+        submit_block(point, &legs, args.limit, trader, park.office(&registry))
+    })??;
     let gate = Gate::with_key(park, &registry, Consent::new(args.yes, args.dry_run), key);
     let Some(recorded) = gate.sign(plan, output)? else {
         return worst_case(&legs, args.limit, park, output);

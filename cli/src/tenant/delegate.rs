@@ -116,10 +116,10 @@ pub(crate) fn run(
 fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
     let tenant = park.key(TENANT_KEY)?;
     let own = park.holder(&tenant.public())?;
-    let mut keys = park.client.keys()?;
+    let client = park.private_client(tenant);
+    let mut keys = client.keys()?;
     keys.keys.retain(|key| key.role == Role::Delegate(own));
     // Browser keys share the role, and `wattle browser-key list` shows their terms.
-    let client = park.private_client(tenant);
     let browsers = client
         .browser_keys()
         .map(|found| found.keys)

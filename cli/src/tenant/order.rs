@@ -13,13 +13,14 @@ use wattle_client::api::{EventOutcome, ItemOutcome, OpenOrder, OpenOrders, Regis
 use wattle_client::outbox::placed_orders;
 use wattle_formats::event::{Action, OrderId, OrderItem};
 use wattle_formats::keys::SigningKey;
+use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
 use wattle_office::plan::order as planner;
 use wattle_office::plan::order::{Execution, OrderRequest};
 use wattle_office::price_basis;
-use wattle_reports::checks::price::PoolHistory;
+use wattle_reports::checks::price::{PoolForecast, source_text};
 use wattle_words::moment::minute_text;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -31,7 +32,6 @@ use crate::shared::changes::failed_orders;
 use crate::shared::changes::review::Consent;
 use crate::shared::changes::review::Gate;
 use crate::shared::changes::review::order_key;
-use crate::shared::client::market::pool_history;
 use crate::shared::client::park::{Park, RecordedEvent, WhoArgs};
 use crate::shared::client::trader::with_trader;
 use crate::shared::files::settings::Settings;
@@ -76,7 +76,9 @@ pub(crate) fn trade(
     let park = Park::open(settings)?;
     let first = park.next_open(args.at.map(|at| at.start))?;
     let registry = park.registry()?;
-    let pool = pool_history(&park)?;
+    // The planner refuses whatever lies beyond the horizon.
+    let later = (quantities.len() as u64).min(ORDER_HORIZON_INTERVALS);
+    let pool = park.reader()?.outlook(first, first.plus(later), None)?;
     let Some(limit) = args.price else {
         if price_basis::of_market(first, park.office(&registry)).is_unstated() {
             let next = tr!("add --price with a limit of your own, in CNY/kWh");
@@ -84,8 +86,12 @@ pub(crate) fn trade(
         }
         let suggested = planner::pool_limit(point, first, side, &pool, park.office(&registry));
         let mut price = shown::unit_price(suggested.ok_or(Rejection::UnknownPoint)?);
-        if let Some(expected) = pool.expected(first, &registry, &park.genesis) {
-            price = tr!("{0} ({1})", price, expected.source.text());
+        if let Some(expected) = pool.expected(first) {
+            price = tr!(
+                "{0} ({1})",
+                price,
+                source_text([expected.source]).unwrap_or_default()
+            );
         }
         return Err(Failure::usage(
             tr!("--price is missing"),
@@ -134,7 +140,7 @@ struct PlacementOutcome<'a> {
 fn place(
     request: &OrderRequest,
     consent: Consent,
-    pool: &PoolHistory,
+    pool: &dyn PoolForecast,
     park: &Park<'_>,
     registry: &Registry,
     output: &mut Output<'_>,
@@ -156,8 +162,8 @@ fn place(
     }
 
     let seller = (request.side == Side::Sell).then_some(request.point);
-    let (items, plan) = with_trader(key.as_ref(), seller, pool, park, registry, |trader| {
-        planner::submit(request, trader, office)
+    let (items, plan) = with_trader(key.as_ref(), seller, park, registry, |trader| {
+        planner::submit(request, pool, trader, office)
     })??;
     let gate = Gate::with_key(park, registry, consent, key.clone());
     let Some((recorded, key)) = gate.sign(plan, output)?.zip(key) else {

@@ -176,7 +176,7 @@ fn check(proof: &TlogProof, park: &Park<'_>) -> Result<(), Failure> {
     let Err(refused) = verify::check(proof, &park.genesis.policy()) else {
         return Ok(());
     };
-    let mut nodes = park.registry()?.nodes;
+    let mut nodes = park.client.park()?.nodes;
     nodes.retain(|node| node.standing == Some(NodeStanding::Voter));
     let log_keys: Vec<PublicKey> = nodes.iter().map(|node| node.log).collect();
     let cosigners: Vec<(String, PublicKey)> = nodes

@@ -146,18 +146,6 @@ impl Record {
     pub const REQUEST: u16 = 5;
     /// A [`Decision`].
     pub const DECISION: u16 = 6;
-    /// Whether nodes hide the tenants' names from visitors without a key.
-    pub(crate) const HIDDEN_NAMES: u16 = 13;
-
-    /// The action that hides the tenants' names from visitors without a key, or shows them again.
-    pub fn of_hidden_names(are_hidden: bool) -> Action {
-        Record::action(Audience::Everyone, Record::HIDDEN_NAMES, &are_hidden)
-    }
-
-    /// Whether this record hides the names or shows them. `None` if it is of another kind.
-    pub fn hides_names(&self) -> Option<bool> {
-        self.read_public(Record::HIDDEN_NAMES)
-    }
 
     /// Whether visitors see a small park's rounded totals.
     pub(crate) const PUBLIC_TOTALS: u16 = 21;

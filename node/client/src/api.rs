@@ -27,7 +27,9 @@ mod log;
 mod market;
 mod metering;
 mod months;
+mod neighborhood;
 mod notice;
+mod outlook;
 mod problem;
 mod profile;
 mod reading;
@@ -72,16 +74,20 @@ pub use invitation::{Invitation, Invitations, JoinProgress, JoinRequest};
 pub use leases::RegisteredLeases;
 pub use log::{LogLine, LogPage};
 pub use market::{
-    Balance, Book, BookPeriod, ClearedInterval, Entries, EntryRecord, IndexedDay, JointPart,
-    JointPrice, Level, OpenOrder, OpenOrders, OrderBooks, PoolSchedule, PriceIndex, Prices, Trade,
-    TradedSoFar, Trades,
+    Balance, Book, BookPeriod, ClearedInterval, Entries, EntryRecord, IndexedDay, IndexedPrice,
+    JointPart, JointPrice, Level, OpenOrder, OpenOrders, OrderBooks, PoolSchedule, PriceIndex,
+    Prices, Trade, TradedSoFar, Trades,
 };
 pub use metering::{BillingReadings, InstalledMeter, RegisteredBilling};
 pub use months::{
     Charge, ChargeKind, ClosedMonth, GridCharge, InDefault, Invoice, Invoices, Months,
     MonthsReport, PointCharge, ReconciliationResponse, Resale,
 };
+pub use neighborhood::{Neighborhood, PointHolder, StatedPrices};
 pub use notice::{HELD_NOTICE, MeterNotice, MeterNotices, NOTICE_BYTES_MAX, OFF_GRID_NOTICE};
+pub use outlook::{
+    ContractEstimate, ContractEstimates, ExpectedPrice, IntervalOutlook, Outlook, PriceSource,
+};
 pub use problem::{OVERLOADED, Problem, TLS_ONLY, UNKNOWN_PARAMETER, UNKNOWN_PATH_ADVICE};
 pub use profile::{Efficiency, LoadProfile, MeasuredInterval};
 pub use reading::{MeterReading, MeterRegisters, RegisterSegment};

@@ -25,12 +25,12 @@ pub use proxy::Proxy;
 pub(crate) use transport::{agent, base_url};
 
 use crate::api::{
-    AskedWitness, Balance, Book, BrowserKeys, Bundles, CertificateRecord, Certificates, Days,
-    Entries, EventOutcome, EventPending, EventReceipts, EventState, EvidenceGiven, EvidenceList,
-    FollowedLogs, GreenMonth, Invoices, KeyStatus, MeterNotice, MeterReading, MeterRegisters,
-    Months, OpenOrders, OrderBooks, PriceIndex, Prices, References, RegisteredIdentifiers,
-    RegisteredKeys, Registry, SessionTicket, Statement, Status, Trade, Trades, UnconfirmedDeposits,
-    reference_hash,
+    AskedWitness, Balance, Book, BrowserKeys, Bundles, CertificateRecord, Certificates,
+    ContractEstimates, Days, Entries, EventOutcome, EventPending, EventReceipts, EventState,
+    EvidenceGiven, EvidenceList, FollowedLogs, GreenMonth, Invoices, KeyStatus, MeterNotice,
+    MeterReading, MeterRegisters, Months, OpenOrders, OrderBooks, Outlook, PriceIndex, Prices,
+    References, RegisteredIdentifiers, RegisteredKeys, Registry, SessionTicket, Statement, Status,
+    Trade, Trades, UnconfirmedDeposits, reference_hash,
 };
 use crate::request::Credentials;
 use crate::retry_after::Pause;
@@ -50,6 +50,7 @@ use wattle_formats::keys::PublicKey;
 use wattle_formats::log::tiles::{TileKind, TilePath, parse_bundle, parse_hash_tile};
 use wattle_formats::registration::{MeterId, ParticipantId};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::point::PointId;
 
 /// A node is asked to hold a submission at most this long before it answers "pending".
 const WAIT_MAX: Duration = Duration::from_secs(10);
@@ -267,14 +268,17 @@ impl Client {
         }
     }
 
-    /// What is registered. A node may hide names from a client without credentials.
+    /// What is registered, as far as this client's key may read it; needs credentials.
     pub fn registry(&self) -> Result<Registry, ClientError> {
-        let public: Registry = self.json("/v1/registry")?;
-        let is_partial = public.hides_names() || !public.utility_lines().is_empty();
-        if is_partial && self.credentials.is_some() {
-            self.private("/v1/registry")
-        } else {
-            Ok(public)
+        self.private("/v1/registry")
+    }
+
+    /// The park's nodes, rules and terms, without any participant, point or meter.
+    pub fn park(&self) -> Result<Registry, ClientError> {
+        match self.json("/v1/park") {
+            // During a rolling upgrade, a node of 0.11.0 has this in its public registry.
+            Err(ClientError::NodeTooOld { .. }) => self.json("/v1/registry"),
+            answer => answer,
         }
     }
 
@@ -340,9 +344,9 @@ impl Client {
         self.post(&target, true, &[], Duration::ZERO, Response::empty)
     }
 
-    /// All keys that the registrar ever added.
+    /// The offices' and the nodes' keys, and those that this client's credentials may see.
     pub fn keys(&self) -> Result<RegisteredKeys, ClientError> {
-        self.json("/v1/keys")
+        self.private("/v1/keys")
     }
 
     /// All deposits and withdrawals with this bank reference; needs credentials.
@@ -375,9 +379,9 @@ impl Client {
         self.json(&format!("/v1/keys/{key}"))
     }
 
-    /// Open orders of an interval.
+    /// Open orders of an interval; needs credentials, as all market data does.
     pub fn book(&self, interval: DeliveryInterval) -> Result<Book, ClientError> {
-        self.json(&format!("/v1/book?interval={}", interval.0))
+        self.private(&format!("/v1/book?interval={}", interval.0))
     }
 
     /// The open orders of `from` up to and including `to`.
@@ -386,7 +390,7 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<OrderBooks, ClientError> {
-        self.json(&format!("/v1/order-books?from={}&to={}", from.0, to.0))
+        self.private(&format!("/v1/order-books?from={}&to={}", from.0, to.0))
     }
 
     /// Clearing results of `from` up to and including `to`.
@@ -395,7 +399,7 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<Prices, ClientError> {
-        self.json(&format!("/v1/prices?from={}&to={}", from.0, to.0))
+        self.private(&format!("/v1/prices?from={}&to={}", from.0, to.0))
     }
 
     /// The price index of local days that begin from `from` up to and including `to`.
@@ -404,7 +408,27 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<PriceIndex, ClientError> {
-        self.json(&format!("/v1/price-index?from={}&to={}", from.0, to.0))
+        self.private(&format!("/v1/price-index?from={}&to={}", from.0, to.0))
+    }
+
+    /// The pool's expected prices from `from` up to and including `to`, and those that a point's
+    /// `battery` would get.
+    pub fn outlook(
+        &self,
+        from: DeliveryInterval,
+        to: DeliveryInterval,
+        battery: Option<PointId>,
+    ) -> Result<Outlook, ClientError> {
+        let battery = battery.map_or_else(String::new, |point| format!("&battery={}", point.0));
+        self.private(&format!("/v1/outlook?from={}&to={}{battery}", from.0, to.0))
+    }
+
+    /// What each contract that is offered to a participant would have changed; needs credentials.
+    pub fn contract_estimates(
+        &self,
+        participant: ParticipantId,
+    ) -> Result<ContractEstimates, ClientError> {
+        self.private(&format!("/v1/outlook/contracts?participant={participant}"))
     }
 
     /// A participant's open orders; needs credentials.

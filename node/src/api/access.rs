@@ -4,7 +4,7 @@
 use super::Api;
 use super::failure::Failure;
 use crate::event_loop::{self, View};
-use axum::extract::FromRequestParts;
+use axum::extract::{FromRequestParts, OptionalFromRequestParts};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use wattle_client::request::{RequestError, SignedRequest};
@@ -80,6 +80,19 @@ impl FromRequestParts<Api> for Reader {
         let AuthenticatedReader(_, reader) =
             AuthenticatedReader::from_request_parts(parts, api).await?;
         Ok(reader)
+    }
+}
+
+/// A request without a signature or a session is a visitor's.
+impl OptionalFromRequestParts<Api> for Reader {
+    type Rejection = Failure;
+
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Option<Reader>, Failure> {
+        if signer(parts, api) == Err(RequestError::Unsigned) && session(parts, api).is_none() {
+            return Ok(None);
+        }
+        let reader = AuthenticatedReader::from_request_parts(parts, api).await?;
+        Ok(Some(reader.1))
     }
 }
 

@@ -4,8 +4,7 @@ use axum::Json;
 use axum::extract::{RawQuery, State};
 
 use wattle_client::api::{BillingStatus, Corrections};
-use wattle_formats::derived::BillingFact;
-use wattle_formats::derived::Fact;
+use wattle_formats::derived::{Backdated, BillingFact, Fact};
 use wattle_formats::registration::ParticipantId;
 use wattle_office::records::status_of;
 
@@ -14,7 +13,10 @@ use super::access::Reader;
 use super::books::{first_entries, fold_monthly_facts};
 use super::extent::extent;
 use super::failure::Failure;
+use super::months::change_details;
 use super::query::Parameters;
+use super::registry::shared_registry;
+use crate::event_loop::View;
 
 /// Whose data a request is limited to. Only administrative roles get everyone's.
 pub(super) fn scope(
@@ -67,5 +69,29 @@ pub(super) async fn corrections(
     let first = first_entries(&api).await?;
     all.metering.retain(|it| !first.contains(&it.event));
     all.backdated.retain(|it| !first.contains(&it.event));
+    if let Reader::Tenant(tenant) = reader {
+        all.backdated = own_changes(&api, tenant, all.backdated).await?;
+    }
     Ok(Json(Corrections { log, ..all }))
+}
+
+/// The changes as a tenant's bills list them, without those to tariffs that it does not pay.
+async fn own_changes(
+    api: &Api,
+    tenant: ParticipantId,
+    mut changes: Vec<Backdated>,
+) -> Result<Vec<Backdated>, Failure> {
+    let shared = api.clone();
+    let find = move |view: &View| shared_registry(&shared, view);
+    api.read(find, move |registry, log| {
+        let facts = Vec::from_iter(
+            changes
+                .iter()
+                .map(|it| BillingFact::Backdated(it.clone()).into()),
+        );
+        let details = change_details(facts.iter(), Vec::new(), log)?;
+        details.personalize(&mut changes, tenant, &registry);
+        Ok(changes)
+    })
+    .await
 }

@@ -14,6 +14,7 @@ use wattle_state::State;
 use wattle_state::ledger::Ledger;
 
 use super::Api;
+use super::contributors::Contributors;
 use super::declarations::DeclarationLog;
 use super::failure::Failure;
 use super::history::{ENTRIES_AT_ONCE, indexed};
@@ -71,6 +72,7 @@ pub(super) struct ParkHistory {
     pub(super) books: Books,
     pub(super) changes: ChangeLog,
     pub(super) declarations: DeclarationLog,
+    pub(super) contributors: Contributors,
     /// The events that the ledger reports as corrections, although they correct nothing.
     first_entries: Set<u64>,
     /// The treasurer's items, until an entry or a draft changes them.
@@ -147,6 +149,14 @@ pub(super) async fn with_park_history<T: Send + 'static>(
                     && let Some(event) = cached.books.first_entry(fact)
                 {
                     cached.first_entries.insert(event);
+                }
+                if let Entry::Derived {
+                    participant: Some(participant),
+                    fact,
+                    ..
+                } = &entry
+                {
+                    cached.contributors.read(*participant, fact);
                 }
                 cached.books.read_entry(&entry);
                 #[cfg(test)]

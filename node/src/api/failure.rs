@@ -48,9 +48,12 @@ impl Failure {
         Failure::new(StatusCode::FORBIDDEN, "forbidden", detail)
     }
 
-    /// Whether the request lacks an active key.
-    pub(super) fn is_denial(&self) -> bool {
-        matches!(self.0.status, 401 | 403)
+    /// Adds advice for a request that is not authenticated.
+    pub(super) fn advise_unauthorized(mut self, advice: &str) -> Failure {
+        if self.0.status == StatusCode::UNAUTHORIZED {
+            self.0.detail = format!("{}; {advice}", self.0.detail);
+        }
+        self
     }
 
     /// The node is shutting down.
@@ -169,6 +172,15 @@ pub(super) async fn tls_only(request: Request) -> Response {
     }
     let detail = "this port requires TLS; use https://";
     let failure = Failure::new(StatusCode::BAD_REQUEST, TLS_ONLY, detail);
+    ([(header::CONNECTION, "close")], failure).into_response()
+}
+
+/// Rejects plain HTTP from another computer.
+pub(super) async fn loopback_only() -> Response {
+    let detail = "this node has no TLS certificate, so it serves only its own computer; its \
+                  operator can install one (wattle node certificate) and restart it, or add \
+                  allow_http = true to node.toml";
+    let failure = Failure::new(StatusCode::FORBIDDEN, "loopback_only", detail);
     ([(header::CONNECTION, "close")], failure).into_response()
 }
 

@@ -8,6 +8,7 @@
 use super::Api;
 use super::access::Reader;
 use super::books::restatements_of;
+use super::contributors::{Total, public_months};
 use super::draft::{self, Intervals};
 use super::extent::extent;
 use super::failure::{Failure, detach};
@@ -149,6 +150,10 @@ pub(super) async fn green(
         answer
             .restatements
             .retain(|change| change.participant == participant);
+        if reader != Reader::Office {
+            let public = public_months(&api, Total::OF_GREEN).await?;
+            answer.park.take_if(|_| !public.contains(&answer.month));
+        }
         Ok(Json(answer))
     });
     match tokio::time::timeout(CALCULATION_WAIT, task).await {
@@ -239,12 +244,12 @@ async fn trace_year(
 
 /// Divides the month's figures among its points. `None` if its green energy is unknown.
 fn divide(month: &mut GreenMonth, accounts: &Accounts) -> Option<()> {
-    let mut traced = month.park.into();
+    let mut traced = month.park?.into();
     restate_park(&mut traced, &month.restatements);
     let figures = accounts.figures(month.month, Observed::Estimated(traced), None);
 
     let mut points = Vec::from_iter(month.points.iter().map(|it| PointUse::from(*it)));
-    month.park = figures.divide(traced, &mut points)?.into();
+    month.park = Some(figures.divide(traced, &mut points)?.into());
     for (point, own) in month.points.iter_mut().zip(points) {
         point.green = WattHours(narrow(own.green));
         point.green_not_measured = WattHours(narrow(own.green_not_measured));
@@ -342,7 +347,7 @@ fn fill(
     answer.intervals = month.intervals;
     let end = month.settled.map_or(first, |(_, last)| last.next());
     answer.provisional = end.0.saturating_sub(known.changing.max(first).0);
-    answer.park = month.park;
+    answer.park = Some(month.park);
     answer.estimated_lines = month.points.iter().map(|it| it.not_measured).sum();
     let is_own = |of: &GreenPoint| known.points.get(&of.point) == Some(&answer.participant);
     answer.points = month.points.into_iter().filter(is_own).collect();

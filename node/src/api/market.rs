@@ -1,6 +1,7 @@
-//! The open market: book and prices.
+//! The market's anonymous book and its prices, which tenants and the office may read.
 
 use super::Api;
+use super::access::Reader;
 use super::draft::park_intervals;
 use super::extent::extent;
 use super::failure::Failure;
@@ -24,8 +25,10 @@ pub(super) const RANGE_INTERVALS_MAX: u64 = 32 * DeliveryInterval::PER_DAY;
 /// `GET /v1/book?interval=N`: open orders by price level.
 pub(super) async fn book(
     State(api): State<Api>,
+    reader: Reader,
     RawQuery(query): RawQuery,
 ) -> Result<Json<Book>, Failure> {
+    reader.check_member()?;
     let parameters = Parameters::parse(query.as_deref(), &["interval"])?;
     let interval = DeliveryInterval(parameters.required("interval")?);
     Ok(Json(api.ask(move |view| book_of(view, interval)).await?))
@@ -34,8 +37,10 @@ pub(super) async fn book(
 /// `GET /v1/order-books?from=N&to=N`: the books of the intervals that have open orders.
 pub(super) async fn order_books(
     State(api): State<Api>,
+    reader: Reader,
     RawQuery(query): RawQuery,
 ) -> Result<Json<OrderBooks>, Failure> {
+    reader.check_member()?;
     let parameters = Parameters::parse(query.as_deref(), &["from", "to"])?;
     let period = range(&parameters)?;
     Ok(Json(
@@ -89,12 +94,21 @@ pub(super) fn book_of(view: &View, interval: DeliveryInterval) -> Book {
 /// `GET /v1/prices?from=N&to=N`: clearing results.
 pub(super) async fn prices(
     State(api): State<Api>,
+    reader: Reader,
     RawQuery(query): RawQuery,
 ) -> Result<Json<Prices>, Failure> {
+    reader.check_member()?;
     let parameters = Parameters::parse(query.as_deref(), &["from", "to", "draft"])?;
     let range = range(&parameters)?;
     let is_drafted = parameters.optional("draft")? == Some(true);
-    Ok(Json(cleared(&api, range.into(), is_drafted).await?))
+    let mut prices = cleared(&api, range.into(), is_drafted).await?;
+    if reader != Reader::Office {
+        prices
+            .intervals
+            .iter_mut()
+            .for_each(|it| it.pool_volume = None);
+    }
+    Ok(Json(prices))
 }
 
 /// The clearing results of a period, optionally with the draft's changes to the pool.
@@ -142,6 +156,7 @@ fn adjust(all: &mut Vec<ClearedInterval>, fact: &Fact) {
     else {
         return;
     };
+    let pool_volume = Some(pool_volume);
     match all.binary_search_by_key(&interval, |it| it.interval) {
         Ok(index) => (all[index].pool_price, all[index].pool_volume) = (pool_price, pool_volume),
         Err(index) => all.insert(
@@ -167,13 +182,21 @@ fn adjust(all: &mut Vec<ClearedInterval>, fact: &Fact) {
 /// `GET /v1/price-index?from=N&to=N`: days of the price index.
 pub(super) async fn price_index(
     State(api): State<Api>,
+    reader: Reader,
     RawQuery(query): RawQuery,
 ) -> Result<Json<PriceIndex>, Failure> {
+    reader.check_member()?;
     let parameters = Parameters::parse(query.as_deref(), &["from", "to"])?;
     let (from, to) = range(&parameters)?;
     let find = move |view: &View| (view.index.days(from, to), extent(view));
-    api.read(find, |(found, log), _| {
-        let days = indexed(found.days())?;
+    api.read(find, move |(found, log), _| {
+        let mut days = indexed(found.days())?;
+        for day in days.iter_mut().filter(|_| reader != Reader::Office) {
+            (day.pool.volume, day.together.volume) = (None, None);
+            if day.auction.price.and(day.pool.price).is_some() {
+                day.together.price = None;
+            }
+        }
         Ok(Json(PriceIndex { days, log }))
     })
     .await

@@ -19,7 +19,6 @@ use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use page::Page;
-use prometheus::GaugeVec;
 use wattle_client::api::Fault;
 
 /// `GET /metrics`: Prometheus text format.
@@ -330,26 +329,16 @@ fn write_events(page: &mut Page, view: &View) {
 fn write_market(page: &mut Page, view: &View) {
     let state = view.ledger().state();
     let figures = view.watch.market();
-    let mut by_market = |name, help| page.labeled(name, help, &["market"]);
-    let start = by_market(
+    let start = page.labeled(
         "wattle_cleared_interval_start_seconds",
         "Start time of the last cleared interval, by market (gate or pool).",
-    );
-    let energy = by_market(
-        "wattle_cleared_energy_watthours",
-        "Energy traded in the last cleared interval, in watt-hours, by market.",
-    );
-    let prices = by_market(
-        "wattle_cleared_price_yuan_per_kwh",
-        "Price of the last cleared interval, by market; absent if nothing was traded.",
+        &["market"],
     );
     for (market, cleared) in [("gate", figures.gate), ("pool", figures.pool)] {
-        let Some(cleared) = cleared else { continue };
-        let set = |gauge: &GaugeVec, value| gauge.with_label_values(&[market]).set(value);
-        set(&start, cleared.interval.start().0 as f64 / 1e3);
-        set(&energy, cleared.volume.0 as f64);
-        if let Some(price) = cleared.price {
-            set(&prices, price.0 as f64 / 1e6);
+        if let Some(interval) = cleared {
+            start
+                .with_label_values(&[market])
+                .set(interval.start().0 as f64 / 1e3);
         }
     }
     page.gauge("wattle_orders_open", "Open orders.", state.orders.count());

@@ -2,6 +2,7 @@
 
 use super::Api;
 use super::access::Reader;
+use super::contributors::{Total, public_months};
 use super::extent::extent;
 use super::failure::Failure;
 use super::history::{Log, indexed};
@@ -21,7 +22,7 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::Money;
 use wattle_ordered::Map;
-use wattle_reports::changes::{ChangeDetails, is_tariff};
+use wattle_reports::changes::ChangeDetails;
 use wattle_state::journal::AccountId;
 
 /// `GET /v1/invoices?participant=N`.
@@ -168,7 +169,7 @@ pub(super) fn change_details<'a>(
     log: &Log,
 ) -> Result<ChangeDetails, Failure> {
     let tariffs = facts.filter_map(|fact| match fact {
-        Fact::Billing(BillingFact::Backdated(it)) if is_tariff(it) => Some(it.event),
+        Fact::Billing(BillingFact::Backdated(it)) if it.is_of_tariff() => Some(it.event),
         _ => None,
     });
     let mut events = Vec::from_iter(tariffs);
@@ -218,8 +219,8 @@ fn balances(view: &View, participant: ParticipantId) -> AccountHistory {
     }
 }
 
-/// `GET /v1/months`. Every member may see what the park and its tenants paid for power. Only
-/// administrative roles see other participants' defaults.
+/// `GET /v1/months`. A tenant gets only the months whose totals reveal no neighbor, and only its
+/// own default.
 pub(super) async fn months(
     State(api): State<Api>,
     reader: Reader,
@@ -227,22 +228,27 @@ pub(super) async fn months(
 ) -> Result<Json<MonthsReport>, Failure> {
     reader.check_member()?;
     Parameters::parse(query.as_deref(), &[])?;
+    let mut closed = closed_months(&api, reader).await?;
+    if reader == Reader::Office {
+        return Ok(Json(MonthsReport::new(
+            closed,
+            reconciliation::totals(&api).await?,
+        )));
+    }
+
+    let public = public_months(&api, Total::OF_CLOSE).await?;
+    closed.months.retain(|it| public.contains(&it.month));
     // The notes of a month would reveal a neighbor's corrections.
-    let restated = match reader.check_office() {
-        Ok(()) => reconciliation::totals(&api).await?,
-        Err(_) => Vec::new(),
-    };
-    Ok(Json(MonthsReport::new(
-        closed_months(&api, reader).await?,
-        restated,
-    )))
+    Ok(Json(MonthsReport::new(closed, Vec::new())))
 }
 
 /// The months as they were closed.
 pub(super) async fn closed_months(api: &Api, reader: Reader) -> Result<Months, Failure> {
     let find = move |view: &View| {
         let state = view.ledger().state();
-        let balance = |account| state.accounts.get(account).balance;
+        // These balances move with every interval's settlement.
+        let balance =
+            |account| (reader == Reader::Office).then(|| state.accounts.get(account).balance);
         let defaulters = state.months.defaulters();
         let months = Months {
             months: Vec::new(),

@@ -21,6 +21,7 @@ mod trade;
 pub(super) use asked::PageContext;
 pub use live::Live;
 pub(super) use session::ticket;
+pub(super) use trade::settled_lines;
 
 use super::Api;
 use super::access::{AuthenticatedReader, Reader};

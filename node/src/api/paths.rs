@@ -8,16 +8,19 @@ mod own;
 mod signed;
 
 use super::operation::{Content, Operation};
-use super::{Api, clock, event, health, market, metrics, openapi, park, registry, trust};
+use super::{Api, clock, event, health, market, metrics, openapi, outlook, park, registry, trust};
 use axum::routing::{MethodRouter, get, post};
 use serde_json::{Map, Value};
 use wattle_client::api::{
-    Book, EventOutcome, EventPending, EventReceipts, EventState, KeyStatus, OrderBooks, PriceIndex,
-    Prices, RegisteredIdentifiers, RegisteredKeys, Registry, Status, TrustUpdate,
+    Book, ContractEstimates, EventOutcome, EventPending, EventReceipts, EventState, KeyStatus,
+    OrderBooks, Outlook, PriceIndex, Prices, RegisteredIdentifiers, RegisteredKeys, Registry,
+    Status, TrustUpdate,
 };
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
+use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
 
 /// A path of the router, with its operations as they are described.
 pub(super) struct Route {
@@ -61,7 +64,11 @@ pub(super) fn groups() -> Vec<Group> {
             "Registered participants, equipment and keys.",
             registry(),
         ),
-        group("Market", "Public market data.", market()),
+        group(
+            "Market",
+            "Market data, available to tenants and administrative roles.",
+            market(),
+        ),
         group(
             "Participants",
             "Account data, available to the participant and administrative roles.",
@@ -194,26 +201,44 @@ fn registry() -> Vec<Route> {
             get(registry::registry),
             Operation::get(
                 "List participants, metering points, meters, nodes and prices",
-                "Prices and terms apply to the interval with the next gate closure. With \
-                 hidden names, an unsigned request gets `#ID` for each name, and no asset numbers.",
+                "Prices and terms apply to the interval with the next gate closure. A tenant gets \
+                 the park's terms, the participants' names, its own points, meters, leases and \
+                 tariffs, and `neighborhood`. A meter gets the park's terms, itself and its \
+                 point's connection.",
+            )
+            .signed("The key is not active, or belongs to a meter reader.")
+            .json::<Registry>(),
+        ),
+        route(
+            "/v1/park",
+            get(registry::park),
+            Operation::get(
+                "List the park's nodes, rules and terms",
+                "This is the public part of the registry. It has no participant, point or meter.",
             )
             .json::<Registry>(),
         ),
-route(
+        route(
             "/v1/identifiers",
             get(registry::identifiers),
             Operation::get(
                 "List external identifiers",
-                "Asset numbers of meters and codes of plants, with their periods of validity.",
+                "Asset numbers of meters and codes of plants, with their periods of validity. A \
+                 tenant or a meter gets only its own.",
             )
-            .json::<RegisteredIdentifiers>()
-            .refuses(401, "Names are hidden, and the request is not signed."),
+            .signed("The key is not active.")
+            .json::<RegisteredIdentifiers>(),
         ),
         route(
             "/v1/keys",
             get(registry::keys),
-            Operation::get("List current and former signing keys", "Ordered by key. Office browsers are listed only in `/v1/browser-keys`.")
-                .json::<RegisteredKeys>(),
+            Operation::get(
+                "List current and former signing keys",
+                "Ordered by key. The offices' and the nodes' keys are public. A signed request also \
+                 gets its holder's keys, or all of them with an administrative key. Office browsers \
+                 are listed only in `/v1/browser-keys`.",
+            )
+            .json::<RegisteredKeys>(),
         ),
         route("/v1/keys/{key}", get(registry::key), key),
         route(
@@ -229,6 +254,7 @@ route(
 }
 
 fn market() -> Vec<Route> {
+    const FORBIDDEN: &str = "The key belongs neither to a tenant nor to an administrative role.";
     vec![
         route(
             "/v1/book",
@@ -238,6 +264,7 @@ fn market() -> Vec<Route> {
                 "Orders are anonymous and aggregated by price.",
             )
             .query::<DeliveryInterval>("interval", "The delivery interval.")
+            .signed(FORBIDDEN)
             .json::<Book>(),
         ),
         route(
@@ -248,6 +275,7 @@ fn market() -> Vec<Route> {
                 "Intervals without orders are left out, and equal neighbors are merged.",
             )
             .period()
+            .signed(FORBIDDEN)
             .json::<OrderBooks>(),
         ),
         route(
@@ -255,13 +283,14 @@ fn market() -> Vec<Route> {
             get(market::prices),
             Operation::get(
                 "List clearing results",
-                "Prices and volumes of each interval.",
+                "Prices and volumes of each interval. Only administrative roles get the pool's volume.",
             )
             .period()
             .optional_query::<bool>(
                 "draft",
                 "Whether the pool of open months includes late readings, as the draft does.",
             )
+            .signed(FORBIDDEN)
             .json::<Prices>(),
         ),
         route(
@@ -272,7 +301,32 @@ fn market() -> Vec<Route> {
                 "One entry for each local day of the period.",
             )
             .period()
+            .signed(FORBIDDEN)
             .json::<PriceIndex>(),
+        ),
+        route(
+            "/v1/outlook",
+            get(outlook::outlook),
+            Operation::get(
+                "Get the pool's expected prices",
+                "They follow from last week's results, or else from the registered ratings.",
+            )
+            .period()
+            .optional_query::<PointId>("battery", "A point of the key's holder that has a battery.")
+            .signed(FORBIDDEN)
+            .json::<Outlook>()
+            .refuses(404, "The battery's point is not registered."),
+        ),
+        route(
+            "/v1/outlook/contracts",
+            get(outlook::contracts),
+            Operation::get(
+                "Estimate the contracts that are offered to a participant",
+                "Each is applied to the participant's last month.",
+            )
+            .query::<ParticipantId>("participant", "The buyer.")
+            .signed("The key cannot read this participant's data.")
+            .json::<ContractEstimates>(),
         ),
     ]
 }

@@ -1,5 +1,9 @@
 //! Endpoints for the registry and its signing keys.
 
+mod narrow;
+mod neighborhood;
+
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use super::Api;
@@ -9,27 +13,49 @@ use super::failure::Failure;
 use super::query::PathParameter;
 use crate::event_loop::View;
 use axum::Json;
-use axum::extract::{FromRequestParts, State};
-use axum::http::StatusCode;
-use axum::http::request::Parts;
+use axum::extract::State;
+use narrow::Scope;
 use wattle_client::api::{
-    KeyStatus, RegisteredIdentifiers, RegisteredKey, RegisteredKeys, Registry,
+    KeyStatus, RegisteredIdentifiers, RegisteredKey, RegisteredKeys, Registry, StatedPrices,
 };
 use wattle_formats::keys::PublicKey;
-use wattle_formats::record::Record;
-use wattle_formats::registration::Role;
+use wattle_formats::registration::{MeterId, ParticipantId, Role};
+use wattle_market::interval::DeliveryInterval;
 use wattle_office::records;
 
-/// `GET /v1/keys`: all current and former signing keys, except those of office browsers.
-pub(super) async fn keys(State(api): State<Api>) -> Result<Json<RegisteredKeys>, Failure> {
-    let keys = api.ask(|view| {
+/// The version of the settings and the gate for which prices were stated.
+type PricesVersion = (u64, DeliveryInterval);
+
+/// What is built only after the ledger has changed.
+#[derive(Default)]
+pub(super) struct Cache {
+    /// The whole registry, with the Raft index at which it was built.
+    whole: Mutex<Option<(u64, Arc<Registry>)>>,
+    prices: tokio::sync::Mutex<Option<(PricesVersion, Vec<StatedPrices>)>>,
+}
+
+/// `GET /v1/keys`: the current and former signing keys that a reader may see. Those of office
+/// browsers are in `/v1/browser-keys`.
+pub(super) async fn keys(
+    State(api): State<Api>,
+    reader: Option<Reader>,
+) -> Result<Json<RegisteredKeys>, Failure> {
+    let shared = api.clone();
+    let keys = api.ask(move |view| {
         let state = view.ledger().state();
-        // `/v1/browser-keys` lists those of office browsers, and only to the office.
+        let is_visible_meter = visible_meters(&shared, view, reader);
         let all = state
             .registry
             .keys()
             .iter()
-            .filter(|(_, record)| record.role != Role::Clerk);
+            .filter(|(_, record)| match record.role {
+                Role::Registrar | Role::Treasurer | Role::Regulator | Role::Node(_) => true,
+                Role::Tenant(id) | Role::Delegate(id) => {
+                    reader.is_some_and(|it| it.check(id).is_ok())
+                }
+                Role::Meter(meter) => is_visible_meter(meter),
+                Role::Clerk => false,
+            });
         let keys = all.map(|(key, record)| RegisteredKey {
             key: *key,
             role: record.role,
@@ -45,6 +71,23 @@ pub(super) async fn keys(State(api): State<Api>) -> Result<Json<RegisteredKeys>,
         }
     });
     Ok(Json(keys.await?))
+}
+
+fn visible_meters(
+    api: &Api,
+    view: &View,
+    reader: Option<Reader>,
+) -> impl Fn(MeterId) -> bool + use<> {
+    let own = match reader {
+        Some(Reader::Office) => None,
+        Some(Reader::Tenant(id)) => {
+            let whole = shared_registry(api, view);
+            Some(Scope::of_tenant(id, BTreeSet::new(), &whole, &api.genesis).meters)
+        }
+        Some(Reader::Meter(meter)) => Some(BTreeSet::from([meter])),
+        Some(Reader::Round) | None => Some(BTreeSet::new()),
+    };
+    move |meter| own.as_ref().is_none_or(|own| own.contains(&meter))
 }
 
 /// `GET /v1/keys/{key}`: a key that signs events.
@@ -78,85 +121,105 @@ pub(super) async fn key(
     }))
 }
 
-/// Whether this node's configuration or the park's latest record hides names from visitors.
-pub(super) fn hides_names(api: &Api, view: &View) -> bool {
-    let recorded = view.index.public_records().filter_map(Record::hides_names);
-    api.hide_names || recorded.last() == Some(true)
-}
-
-/// What a request may see of the registry.
-pub(super) struct Disclosure {
-    /// Names and asset numbers.
-    has_names: bool,
-    /// The quantities on the utility's bills, which only a signed request sees.
-    has_quantities: bool,
-}
-
-impl FromRequestParts<Api> for Disclosure {
-    type Rejection = Failure;
-
-    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Disclosure, Failure> {
-        let shared = api.clone();
-        let hides_names = api.ask(move |view| hides_names(&shared, view)).await?;
-        let is_signed = match Reader::from_request_parts(parts, api).await {
-            Err(failure) if hides_names && !failure.is_denial() => return Err(failure),
-            reader => reader.is_ok(),
-        };
-        Ok(Disclosure {
-            has_names: is_signed || !hides_names,
-            has_quantities: is_signed,
-        })
-    }
-}
-
 /// `GET /v1/identifiers`.
 pub(super) async fn identifiers(
     State(api): State<Api>,
-    disclosure: Disclosure,
+    reader: Reader,
 ) -> Result<Json<RegisteredIdentifiers>, Failure> {
-    if !disclosure.has_names {
-        let detail = "this node shows identifiers only to registered keys; sign the request";
-        return Err(Failure::new(
-            StatusCode::UNAUTHORIZED,
-            "unauthorized",
-            detail,
-        ));
-    }
-    let found = api.ask(|view| RegisteredIdentifiers {
-        identifiers: view.ledger().state().identifiers(),
-        log: extent(view),
+    let shared = api.clone();
+    let found = api.ask(move |view| {
+        let is_visible = visible_meters(&shared, view, Some(reader));
+        let mut identifiers = view.ledger().state().identifiers();
+        identifiers.retain(|it| is_visible(it.meter));
+        RegisteredIdentifiers {
+            identifiers,
+            log: extent(view),
+        }
     });
     Ok(Json(found.await?))
+}
+
+/// `GET /v1/park`.
+pub(super) async fn park(State(api): State<Api>) -> Result<Json<Registry>, Failure> {
+    Ok(Json(narrowed(&api, Scope::of_visitor(&api.genesis)).await?))
 }
 
 /// `GET /v1/registry`.
 pub(super) async fn registry(
     State(api): State<Api>,
-    disclosure: Disclosure,
+    reader: Result<Reader, Failure>,
 ) -> Result<Json<Registry>, Failure> {
+    let advice = "only /v1/park is public, so sign this request, or upgrade the program";
+    let reader = reader.map_err(|failure| failure.advise_unauthorized(advice))?;
     let shared = api.clone();
-    let mut registry = api.ask(move |view| registry_of(&shared, view)).await?;
-    if !disclosure.has_names {
-        registry.hide_names();
-    }
-    if !disclosure.has_quantities {
-        registry.hide_utility_quantities();
-    }
-    Ok(Json(registry))
+    Ok(Json(match reader {
+        Reader::Tenant(id) => of_tenant(&api, id).await?,
+        Reader::Meter(meter) => narrowed(&api, Scope::of_meter(meter, &api.genesis)).await?,
+        Reader::Office | Reader::Round => {
+            reader.check_office()?;
+            api.ask(move |view| registry_of(&shared, view)).await?
+        }
+    }))
 }
 
-/// The latest registry, with the Raft index at which it was built.
-pub(super) type Cache = Mutex<Option<(u64, Arc<Registry>)>>;
+async fn narrowed(api: &Api, scope: Scope) -> Result<Registry, Failure> {
+    let shared = api.clone();
+    api.ask(move |view| {
+        let next_gate = view.ledger().state().clock().next_gate;
+        scope.narrow(&shared_registry(&shared, view), next_gate)
+    })
+    .await
+}
 
-/// A copy of the current registry, for a caller that keeps or changes it.
+/// The registry as a tenant may read it.
+pub(super) async fn of_tenant(api: &Api, tenant: ParticipantId) -> Result<Registry, Failure> {
+    let shared = api.clone();
+    let asked = api.ask(move |view| {
+        let state = view.ledger().state();
+        (
+            shared_registry(&shared, view),
+            records::status_of(state, Some(tenant), extent(view)).contracts,
+            view.index.revised(),
+            state.clock().next_gate,
+        )
+    });
+    let (whole, contracts, revised, next_gate) = asked.await?;
+
+    let plants = BTreeSet::from_iter(contracts.iter().map(|it| it.offer.plant));
+    let buyers = contracts.iter().flat_map(|it| &it.offer.buyers);
+    let parties = BTreeSet::from_iter(buyers.map(|it| it.0).chain(plants.iter().copied()));
+    let mut own = Scope::of_tenant(tenant, plants, &whole, &api.genesis).narrow(&whole, next_gate);
+    let mut rest = neighborhood::of(tenant, &parties, next_gate, &whole, &api.genesis);
+
+    let version = (revised, next_gate);
+    let mut cached = api.registry.prices.lock().await;
+    rest.prices = match cached.as_ref().filter(|it| it.0 == version) {
+        Some((_, prices)) => prices.clone(),
+        None => {
+            let stated = move |api: &Api| Ok(neighborhood::prices(next_gate, &whole, &api.genesis));
+            cached
+                .insert((version, api.read_files(stated).await?))
+                .1
+                .clone()
+        }
+    };
+    own.neighborhood = Some(rest);
+    Ok(own)
+}
+
+/// A copy of the whole registry, for a caller that keeps or changes it.
 pub(super) fn registry_of(api: &Api, view: &View) -> Registry {
     Registry::clone(&shared_registry(api, view))
 }
 
-/// The current registry, which is built only after the ledger has changed.
+/// The whole registry.
 pub(super) fn shared_registry(api: &Api, view: &View) -> Arc<Registry> {
     let applied = view.replica.applied_index();
-    let mut cached = api.registry.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut cached = api
+        .registry
+        .whole
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner);
     cached.take_if(|(index, registry)| *index != applied || registry.log != extent(view));
 
     let (_, registry) = cached.get_or_insert_with(|| (applied, Arc::new(build(api, view))));

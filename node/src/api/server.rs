@@ -10,6 +10,7 @@ use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use std::io;
+use std::net::IpAddr;
 use std::os::fd::AsFd as _;
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,13 +40,36 @@ const DRAIN: Duration = Duration::from_secs(2);
 /// After a failed accept (mostly: too many open files).
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-/// Serves until `stop` becomes true and current requests have finished. With a certificate, only
-/// TLS requests are served.
+/// Which connections are served.
+#[derive(Clone)]
+pub enum Security {
+    /// Only those with TLS.
+    Tls(Arc<Tls>),
+    /// Plain HTTP from this computer.
+    Loopback,
+    /// Plain HTTP from anywhere, which the operator has allowed.
+    Plain,
+}
+
+impl Security {
+    /// What a peer is served, and with which certificate.
+    fn service(&self, peer: IpAddr, router: &Router) -> (Router, Option<Arc<Tls>>) {
+        match self {
+            Security::Tls(tls) => (router.clone(), Some(Arc::clone(tls))),
+            Security::Loopback if !peer.to_canonical().is_loopback() => {
+                (Router::new().fallback(failure::loopback_only), None)
+            }
+            Security::Loopback | Security::Plain => (router.clone(), None),
+        }
+    }
+}
+
+/// Serves until `stop` becomes true and current requests have finished.
 pub async fn serve(
     listener: TcpListener,
     router: Router,
     traffic: Arc<Traffic>,
-    tls: Option<Arc<Tls>>,
+    security: Security,
     mut stop: watch::Receiver<bool>,
 ) {
     let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
@@ -60,11 +84,11 @@ pub async fn serve(
                     let Some(share) = sources.admit(peer.ip()) else {
                         continue;
                     };
-                    let router = router.clone();
+                    let (router, tls) = security.service(peer.ip(), &router);
                     let stop = stop.clone();
                     let place = (place, share, traffic.connect());
                     // A streamed body is produced here, after its handler has returned.
-                    let served = connection(stream, router, tls.clone(), stop, place);
+                    let served = connection(stream, router, tls, stop, place);
                     tokio::spawn(contain_future(served));
                 }
                 Err(error) => {
@@ -199,6 +223,29 @@ mod tests {
             answer.contains("connection: close") && answer.ends_with("whole"),
             "{answer}"
         );
+    }
+
+    #[tokio::test]
+    async fn plain_http_is_served_to_another_computer_only_if_that_is_allowed() {
+        use hyper::service::Service as _;
+
+        let router = Router::new().route("/", axum::routing::get(|| async {}));
+        for (security, peer, status) in [
+            (Security::Loopback, "127.0.0.1", 200),
+            (Security::Loopback, "::1", 200),
+            (Security::Loopback, "::ffff:127.0.0.1", 200),
+            (Security::Loopback, "10.0.0.7", 403),
+            (Security::Loopback, "::ffff:10.0.0.7", 403),
+            (Security::Plain, "10.0.0.7", 200),
+        ] {
+            let (served, _) = security.service(peer.parse().unwrap(), &router);
+            let request = axum::http::Request::new(axum::body::Body::empty());
+            let response = TowerToHyperService::new(served)
+                .call(request)
+                .await
+                .unwrap();
+            assert_eq!(response.status(), status, "{peer}");
+        }
     }
 
     #[tokio::test]

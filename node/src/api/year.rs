@@ -6,9 +6,11 @@ use wattle_client::api::Registry;
 use wattle_formats::books::{Books, Observed, restate_park};
 use wattle_market::interval::LocalMonth;
 use wattle_reports::checks::reconciliation::Accounts;
+use wattle_reports::park::Audience;
 use wattle_reports::year::{Year, YearMonth};
 
 use super::books::with_park_history;
+use super::contributors::{Total, public_months};
 use super::failure::Failure;
 use super::green::TracedMonth;
 use super::reconciliation::accounts;
@@ -20,27 +22,41 @@ const PARK_PAGE_WAIT: Duration = Duration::from_millis(750);
 pub(super) const OWN_PAGE_WAIT: Duration = Duration::from_secs(8);
 
 /// A year for the park page, or the year before while it has no readings.
-pub(super) async fn latest_energy(api: &Api, year: u32, registry: &Registry) -> Option<Year> {
-    let own = collect(api, year, registry, PARK_PAGE_WAIT).await.ok()??;
+pub(super) async fn latest_energy(
+    api: &Api,
+    year: u32,
+    registry: &Registry,
+    audience: Audience,
+) -> Option<Year> {
+    let of = async |year| {
+        collect(api, year, registry, audience, PARK_PAGE_WAIT)
+            .await
+            .ok()?
+    };
+    let own = of(year).await?;
     if own.read_period().is_some() {
         return Some(own);
     }
-    collect(api, year - 1, registry, PARK_PAGE_WAIT)
-        .await
-        .ok()?
+    of(year - 1).await
 }
 
-/// `None` while the year's green energy is being calculated.
+/// `None` while the year's green energy is being calculated. A tenant's year has only the months
+/// whose totals reveal no neighbor.
 pub(super) async fn collect(
     api: &Api,
     year: u32,
     registry: &Registry,
+    audience: Audience,
     wait: Duration,
 ) -> Result<Option<Year>, Failure> {
-    let Some(traced) = green::months_of_year(api, year, wait).await? else {
+    let Some(mut traced) = green::months_of_year(api, year, wait).await? else {
         return Ok(None);
     };
     let offset = api.genesis.body().utc_offset_minutes;
+    if audience == Audience::Public {
+        let public = public_months(api, Total::OF_GREEN).await?;
+        traced.retain(|it| public.contains(&LocalMonth::of(it.range.first, offset)));
+    }
     let factors = Vec::from_iter(
         traced
             .iter()
@@ -55,7 +71,8 @@ pub(super) async fn collect(
         let months =
             months.map(|(it, factor)| month(&history.books, &accounts, it, factor, offset));
         let mut whole = Year::new(year, months.collect());
-        for closed in accounts.months.iter().filter(|it| !it.is_draft) {
+        let closed = accounts.months.iter().filter(|it| !it.is_draft);
+        for closed in closed.filter(|_| audience == Audience::Office) {
             whole.add_money(closed);
             whole.add_roof(closed, landlord);
         }

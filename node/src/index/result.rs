@@ -135,7 +135,7 @@ impl IntervalBuilder {
             joint: None,
             settled: false,
             pool_price: None,
-            pool_volume: WattHours::ZERO,
+            pool_volume: Some(WattHours::ZERO),
             leaf,
             standing: None,
         };
@@ -160,7 +160,7 @@ impl IntervalBuilder {
                 pool_volume,
             } => {
                 cleared.settled = true;
-                (cleared.pool_price, cleared.pool_volume) = (pool_price, pool_volume);
+                (cleared.pool_price, cleared.pool_volume) = (pool_price, Some(pool_volume));
             }
             Outcome::Joint {
                 price,
@@ -193,9 +193,9 @@ pub(super) fn day(day: DeliveryInterval, leaf: u64, outcome: Outcome) -> Option<
             together,
         } => Some(IndexedDay {
             day,
-            auction,
-            pool,
-            together,
+            auction: auction.into(),
+            pool: pool.into(),
+            together: together.into(),
             leaf,
         }),
         _ => None,

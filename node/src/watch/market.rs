@@ -11,24 +11,13 @@ use wattle_market::units::{Price, WattHours};
 use wattle_state::State;
 use wattle_words::moment;
 
-/// The result of an auction or of continuous trading.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ClearingResult {
-    /// The delivery interval.
-    pub interval: DeliveryInterval,
-    /// Watt-hours traded.
-    pub volume: WattHours,
-    /// The price, or the average one; none where nothing was traded.
-    pub price: Option<Price>,
-}
-
 /// The market figures in `/metrics`. Counters start at zero with the process.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Figures {
     /// The last gate that had orders.
-    pub gate: Option<ClearingResult>,
+    pub gate: Option<DeliveryInterval>,
     /// The last surplus pool.
-    pub pool: Option<ClearingResult>,
+    pub pool: Option<DeliveryInterval>,
     /// Intervals settled.
     pub settled: u64,
     /// Intervals on hold in initial or final settlement.
@@ -56,7 +45,9 @@ pub(super) struct Market {
 
 #[derive(Debug)]
 struct Gate {
-    result: ClearingResult,
+    interval: DeliveryInterval,
+    volume: WattHours,
+    price: Option<Price>,
     orders: u32,
     filled: u64,
 }
@@ -92,17 +83,9 @@ impl Market {
             .iter()
             .rev()
             .find(traded)
-            .map(|cleared| ClearingResult {
-                interval: cleared.interval,
-                volume: cleared.volume,
-                price: cleared.price,
-            });
+            .map(|cleared| cleared.interval);
         let mut settled = earlier.iter().rev().filter(|cleared| cleared.settled);
-        self.figures.pool = settled.next().map(|cleared| ClearingResult {
-            interval: cleared.interval,
-            volume: cleared.pool_volume,
-            price: cleared.pool_price,
-        });
+        self.figures.pool = settled.next().map(|cleared| cleared.interval);
     }
 
     /// Recounts the intervals on hold whenever settlement has advanced.
@@ -124,11 +107,11 @@ impl Market {
             return;
         };
         tracing::info!(
-            interval = self.start(gate.result.interval),
+            interval = self.start(gate.interval),
             orders = gate.orders,
             filled = gate.filled,
-            energy_kwh = kwh(gate.result.volume),
-            price_cny_per_kwh = gate.result.price.map(yuan_per_kwh),
+            energy_kwh = kwh(gate.volume),
+            price_cny_per_kwh = gate.price.map(yuan_per_kwh),
             "gate closed"
         );
     }
@@ -175,15 +158,12 @@ impl Market {
                 bids,
                 offers,
             } => {
-                let result = ClearingResult {
+                self.figures.gate = Some(*interval);
+                // Its orders follow, and `end_batch` logs the totals.
+                self.gate = Some(Gate {
                     interval: *interval,
                     volume: *volume,
                     price: *price,
-                };
-                self.figures.gate = Some(result);
-                // Its orders follow, and `end_batch` logs the totals.
-                self.gate = Some(Gate {
-                    result,
                     orders: bids + offers,
                     filled: 0,
                 });
@@ -194,11 +174,7 @@ impl Market {
                 traded,
                 ..
             } => {
-                self.figures.gate = Some(ClearingResult {
-                    interval: *interval,
-                    volume: traded.volume,
-                    price: traded.price,
-                });
+                self.figures.gate = Some(*interval);
                 if self.is_news {
                     tracing::info!(
                         interval = self.start(*interval),
@@ -254,11 +230,7 @@ impl Market {
                 pool_volume,
                 ..
             } => {
-                self.figures.pool = Some(ClearingResult {
-                    interval: *interval,
-                    volume: *pool_volume,
-                    price: *pool_price,
-                });
+                self.figures.pool = Some(*interval);
                 self.figures.settled += 1;
                 self.figures.substituted += substituted;
                 if self.is_news {

@@ -19,8 +19,6 @@ use crate::shared::arguments::participant;
 use crate::shared::changes::billing_rules::{reader, rules};
 use crate::shared::changes::review;
 use crate::shared::changes::review::Gate;
-use crate::shared::client::accounts;
-use crate::shared::client::market::pool_history;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TENANT_KEY};
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::{Output, PageFormat};
@@ -39,7 +37,7 @@ pub(super) fn run(
         ContractCommand::Accept { id, consent } => {
             let key = park.first_key(&[TENANT_KEY, REGISTRAR_KEY, TENANT_KEY])?;
             let offer = find(id, &key, park)?.ok_or(Rejection::UnknownSupply)?.offer;
-            preview(&offer, &key, park, registry)?;
+            preview(&offer, Some(id), &key, park, registry)?;
             let gate = Gate::with_key(park, registry, consent, key)
                 .with_question(tr!("Sign this contract?"));
             let done = tr!(
@@ -98,7 +96,7 @@ fn offer(
     }
     (request.notice_days, request.wheeling) = (args.notice_days, args.wheeling);
     let (offer, plan) = contract::propose(&request)?;
-    preview(&offer, &key, park, registry)?;
+    preview(&offer, None, &key, park, registry)?;
     let gate =
         Gate::with_key(park, registry, args.consent, key).with_question(tr!("Sign this contract?"));
     let Some(recorded) = gate.sign(plan, output)? else {
@@ -127,13 +125,16 @@ fn offer(
 /// Shows the terms beside the pool's prices. A buyer also sees an estimate from its own past.
 fn preview(
     offer: &SupplyOffer,
+    contract: Option<u64>,
     key: &SigningKey,
     park: &Park<'_>,
     registry: &Registry,
 ) -> Result<(), Failure> {
     let now = DeliveryInterval::containing(park.status.park_time_ms);
-    let pool = pool_history(park)?;
-    let comparison = Comparison::new(offer, registry, &park.genesis, now).with_pool(&pool);
+    let client = park.private_client(key.clone());
+    let (first, last) = Comparison::period(offer, now);
+    let pool = client.outlook(first, last, None)?;
+    let comparison = Comparison::new(offer, registry, &park.genesis, now, &pool);
     let reader = park.holder(&key.public()).ok();
     let own = registry.points.iter().map(|row| &row.point);
     let mut own = own
@@ -144,15 +145,11 @@ fn preview(
     let mut documents = vec![contracts::offer(offer, registry, park.offset())];
     match reader.filter(|_| own.peek().is_some()) {
         Some(buyer) => {
-            let client = park.private_client(key.clone());
-            let period = comparison.past_period();
-            let lines = accounts::current_lines(&client, buyer, period)?;
-            let market = client.current_prices(period.0, period.1)?.intervals;
+            let estimates = client.contract_estimates(buyer)?.estimates;
             documents.extend(own.map(|point| {
-                comparison.document(
-                    Some(point.id),
-                    comparison.estimate(point.id, &lines, &market),
-                )
+                let mut all = estimates.iter();
+                let own = all.find(|it| Some(it.contract) == contract && it.buyer == point.id);
+                comparison.document(Some(point.id), own)
             }));
         }
         None => documents.push(comparison.document(None, None)),
@@ -174,11 +171,10 @@ fn buyer_point(
         return Ok(PointId(id));
     }
     let tenant = participant::find(registry, text)?;
-    let points = registry
-        .points
-        .iter()
-        .filter(|row| row.point.participant == tenant && row.until.is_none_or(|end| from < end));
-    match &points.map(|row| row.point.id).collect::<Vec<_>>()[..] {
+    let points = registry.holders(from).into_iter();
+    let points =
+        points.filter(|it| it.participant == tenant && it.until.is_none_or(|end| from < end));
+    match &points.map(|it| it.id).collect::<Vec<_>>()[..] {
         [only] => Ok(*only),
         [] => Err(Failure::usage(
             tr!("{} has no metering point", text),

@@ -174,8 +174,6 @@ pub(super) fn config(
         certificate_file(NodeId(args.id)).into(),
     );
     tls.insert("key".to_owned(), API_KEY.into());
-    // The node must also start if the park's founder issues no certificates, as in older versions.
-    tls.insert("optional".to_owned(), true.into());
     set("tls", tls.into());
     let mut peers = Vec::new();
     for (peer, address) in &args.peers {

@@ -136,7 +136,8 @@ fn register_by_token(
     let mut members = later_members(&park)?;
     members.retain(|it| *it != record);
     let event = if park
-        .registry()?
+        .client
+        .park()?
         .nodes
         .iter()
         .all(|node| node.record() != record)
@@ -267,7 +268,7 @@ fn registration_since(
 
 /// The members that the genesis does not name.
 pub(super) fn later_members(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
-    let nodes = park.registry()?.nodes.into_iter();
+    let nodes = park.client.park()?.nodes.into_iter();
     let members =
         nodes.filter(|node| node.standing.is_some() || node.wanted != Some(NodeStanding::Removed));
     Ok(members
@@ -314,7 +315,7 @@ pub(super) fn set(
     let recorded = park.submit_plain(&park.key(REGISTRAR_KEY)?, action)?;
     if recorded.check().is_ok() {
         addresses::learn(&park.client, settings);
-        let registry = park.registry()?;
+        let registry = park.client.park()?;
         for line in lines(&registry) {
             inform!("{line}");
         }
@@ -371,7 +372,7 @@ pub(super) fn remove(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let node = NodeId(args.id);
-    let nodes = park.client.registry()?.nodes;
+    let nodes = park.client.park()?.nodes;
     let others = nodes
         .iter()
         .filter(|it| it.id != node && it.wanted == Some(NodeStanding::Voter));

@@ -50,7 +50,7 @@ impl NextStep {
     }
 
     pub(super) fn fetch(client: &Client, settings: &Settings) -> Result<Option<NextStep>, Failure> {
-        NextStep::of(&client.status()?, &client.registry()?, settings)
+        NextStep::of(&client.status()?, &client.park()?, settings)
     }
 
     pub(super) fn print(&self) {

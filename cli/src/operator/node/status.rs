@@ -48,7 +48,7 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         // A removed node never learns of later members, so the longest ledger counts.
         let size = status.as_ref().map(|status| status.tree_size);
         if size > members_size
-            && let Ok(registry) = client.registry()
+            && let Ok(registry) = client.park()
         {
             members = lines(&registry);
             members_size = size;

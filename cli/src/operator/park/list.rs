@@ -25,6 +25,7 @@ use crate::shared::arguments::{formula, participant};
 use crate::shared::client::accounts;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::shared::client::records::with_records;
+use crate::shared::client::registry::note_own_part;
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
@@ -37,6 +38,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let mut registry = park.registry()?;
+    note_own_part(&registry);
     if let Some(path) = &args.sheet {
         return write_list(path, &park, &registry, output);
     }
@@ -48,7 +50,7 @@ pub(crate) fn run(
         return summary(&registry, output);
     };
     if what == RegistrySection::Keys {
-        let mut keys = park.client.keys()?;
+        let mut keys = park.reader()?.keys()?;
         if let Some(whose) = whose {
             tables::keep_keys(&mut keys.keys, &registry, whose);
         }
@@ -72,7 +74,7 @@ pub(crate) fn run(
         ),
         RegistrySection::Meters => (
             json!({ "meters": registry.meters, "boundary": registry.boundary, "log": log }),
-            tables::meters(&registry, offset),
+            tables::meters(&registry, gate, offset),
         ),
         RegistrySection::Pool => (
             json!({ "points": registry.points, "log": log }),

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 use tr::tr;
+use wattle_client::Client;
 use wattle_client::Credentials;
 use wattle_client::api::{Invitation, RegisteredKey, Registry};
 use wattle_formats::browser::{BrowserKey, is_unowned_key};
@@ -61,12 +62,12 @@ impl Procedure<'_> {
         let client = park.private_client(reader.clone());
         let registry = client.registry()?;
         let browsers = client.browser_keys()?.keys;
-        let mut exposure = saved.map_or_else(|| survey(&park, &browsers), Ok)?;
-        self.apply_choices(&mut exposure)?;
+        let mut exposure = saved.map_or_else(|| survey(&park, &client, &browsers), Ok)?;
+        self.apply_choices(&mut exposure, &client)?;
         let replacer = Replacer::new(&park, &exposure.keys, self.no_passphrase);
         if !is_replaced {
             let copy = replacer.copy_of_registrar()?.map(|it| it.public());
-            preview(&active(&exposure, &park)?, &browsers, copy, &registry);
+            preview(&active(&exposure, &client)?, &browsers, copy, &registry);
         }
         if self.args.dry_run {
             return print_unsigned(output);
@@ -87,7 +88,8 @@ impl Procedure<'_> {
         // A node that is down must not hold up the rest.
         let renewed = self.renew_certificates(&mut exposure, &park);
         let park = Park::open(self.settings)?;
-        for key in active(&exposure, &park)? {
+        let client = park.private_client(park.own_key(REGISTRAR_KEY)?);
+        for key in active(&exposure, &client)? {
             let is_chosen = self
                 .args
                 .replace
@@ -101,7 +103,7 @@ impl Procedure<'_> {
             }
         }
         let outcome = Outcome {
-            exposed: active(&exposure, &park)?,
+            exposed: active(&exposure, &client)?,
             invitations: invite(&exposure, &park)?,
         };
         outcome.print(&park, &registry, output)?;
@@ -126,8 +128,8 @@ impl Procedure<'_> {
         })
     }
 
-    fn apply_choices(&self, exposure: &mut Exposure) -> Result<(), Failure> {
-        let all = self.settings.client()?.keys()?.keys;
+    fn apply_choices(&self, exposure: &mut Exposure, client: &Client) -> Result<(), Failure> {
+        let all = client.keys()?.keys;
         for name in self
             .args
             .keep
@@ -196,9 +198,9 @@ impl Procedure<'_> {
 }
 
 /// The ledger does not say where a key was made, so every key that the office can make is listed.
-fn survey(park: &Park<'_>, browsers: &[BrowserKey]) -> Result<Exposure, Failure> {
+fn survey(park: &Park<'_>, client: &Client, browsers: &[BrowserKey]) -> Result<Exposure, Failure> {
     let recovery = park.status.recovery.key;
-    let mut keys = park.client.keys()?.keys;
+    let mut keys = client.keys()?.keys;
     keys.retain(|key| {
         key.revoked.is_none()
             && !key.expired
@@ -217,8 +219,8 @@ fn survey(park: &Park<'_>, browsers: &[BrowserKey]) -> Result<Exposure, Failure>
     })
 }
 
-fn active(exposure: &Exposure, park: &Park<'_>) -> Result<Vec<RegisteredKey>, Failure> {
-    let mut keys = park.client.keys()?.keys;
+fn active(exposure: &Exposure, client: &Client) -> Result<Vec<RegisteredKey>, Failure> {
+    let mut keys = client.keys()?.keys;
     keys.retain(|it| it.revoked.is_none() && exposure.keys.contains(&it.key));
     Ok(keys)
 }

@@ -103,14 +103,6 @@ pub(crate) struct StartArgs {
     #[arg(long, conflicts_with_all = ["demand", "fee", "resale_cap"])]
     pub(crate) no_month_close: bool,
 
-    /// Hide the tenants' names from visitors without a key [default in a new park]
-    #[arg(long)]
-    pub(crate) hide_names: bool,
-
-    /// Show the tenants' names to everyone who can reach a node
-    #[arg(long, conflicts_with = "hide_names")]
-    pub(crate) show_names: bool,
-
     /// Show visitors the park's rounded totals, even if it has only one or two plants
     #[arg(long)]
     pub(crate) publish_totals: bool,

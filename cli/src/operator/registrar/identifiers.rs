@@ -2,8 +2,6 @@
 
 use clap::{ArgGroup, Args, Subcommand};
 use tr::tr;
-use wattle_client::ClientError;
-use wattle_client::api::RegisteredIdentifiers;
 use wattle_client::api::Registry;
 use wattle_formats::event::Action;
 use wattle_formats::identifier::{
@@ -143,7 +141,7 @@ fn history(
     } else {
         IdentifierKind::Meter
     };
-    let all = fetch(park)?.identifiers.into_iter();
+    let all = park.reader()?.identifiers()?.identifiers.into_iter();
     let periods = all
         .filter(|it| it.meter.0 == meter && it.kind == kind)
         .map(|period| IdentifierPeriod {
@@ -223,7 +221,7 @@ fn overwrite(periods: &mut Vec<IdentifierPeriod>, new: IdentifierPeriod) {
 }
 
 fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
-    let all = fetch(park)?;
+    let all = park.reader()?.identifiers()?;
     let mut table = Table::of([
         tr!("Meter"),
         tr!("Asset number"),
@@ -253,16 +251,6 @@ fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
         table.write(writer, &tr!("No identifiers are recorded."))?;
         writeln!(writer, "{}", extent_text(&all.log))
     })
-}
-
-/// A node that hides names answers only a signed request.
-fn fetch(park: &Park<'_>) -> Result<RegisteredIdentifiers, Failure> {
-    match park.client.identifiers() {
-        Err(ClientError::Problem(problem)) if problem.status == 401 => {
-            Ok(park.private_client(park.reader_key()?).identifiers()?)
-        }
-        other => Ok(other?),
-    }
 }
 
 #[cfg(test)]

@@ -105,7 +105,7 @@ pub(super) fn run(
         start.observe(&status.unwrap_or_default());
     }
     let rows = read_rows(args, settings, park.office(registry))?;
-    let registered = park.client.keys()?.keys;
+    let registered = park.reader()?.keys()?.keys;
     let mut desk = ImportSources {
         park,
         registry,
@@ -434,7 +434,9 @@ impl Report {
         key: &SigningKey,
         park: &Park<'_>,
     ) -> Result<(), Failure> {
-        let lists = planned.chunk_by(|a, b| a.registration().and(b.registration()).is_some());
+        // An event is in the view of everybody whom it names, so it names only one tenant.
+        let lists = planned
+            .chunk_by(|a, b| a.line == b.line && a.registration().and(b.registration()).is_some());
         for part in lists.flat_map(|list| list.chunks(ITEMS_PER_EVENT)) {
             let own = confirmed
                 .split_off(..part.len())

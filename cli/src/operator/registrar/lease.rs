@@ -97,6 +97,7 @@ pub(super) fn run(
             Gate::with_key(park, registry, *consent, key).run(plan, output)
         }
         LeaseCommand::List => output.print(&registry.leases(), |writer| {
+            crate::shared::client::registry::note_own_part(registry);
             let table = wattle_reports::leases::table(registry, park.offset());
             table.write(writer, &tr!("All points have the park's terms."))
         }),

@@ -117,12 +117,6 @@ pub(super) fn run(
     )?;
     planned.extend(hand_readings.steps);
     planned.extend(band_names(&planned, park, registry));
-    planned.extend(names(
-        args,
-        is_new || park.genesis.is_move_in(),
-        park,
-        registry,
-    )?);
     planned.extend(totals(args));
     planned.extend(opening_date(args, park, registry)?);
     // Whether tenants pay the utility's demand price depends on their leases, so it is no default.
@@ -273,29 +267,6 @@ fn with_planned_leases(registry: &Registry, planned: &[(String, Option<Action>)]
         }
     }
     registry
-}
-
-/// A park that has no tenants yet hides their names, and any other keeps its setting unless asked.
-fn names(
-    args: &StartArgs,
-    is_new: bool,
-    park: &Park<'_>,
-    registry: &Registry,
-) -> Result<Option<(String, Option<Action>)>, Failure> {
-    let is_default = is_new && registry.points.is_empty();
-    if !(args.hide_names || args.show_names || is_default) {
-        return Ok(None);
-    }
-    let (hides, what) = if args.show_names {
-        (false, tr!("tenants' names shown to visitors"))
-    } else {
-        (true, tr!("tenants' names hidden from visitors"))
-    };
-    let is_set = park.client.registry()?.hides_names() == hides;
-    Ok(Some((
-        what,
-        (!is_set).then(|| Record::of_hidden_names(hides)),
-    )))
 }
 
 fn totals(args: &StartArgs) -> Option<(String, Option<Action>)> {

@@ -1,22 +1,11 @@
-//! Reads the public market, once or as it changes.
+//! Follows the market as it changes.
 
 use std::time::Duration;
 
 use wattle_client::ClientError;
-use wattle_market::interval::DeliveryInterval;
-use wattle_reports::checks::price::PoolHistory;
-
-use crate::shared::client::park::Park;
 
 /// The pause between the requests of a command that follows the park.
 pub(crate) const POLL_PAUSE: Duration = Duration::from_secs(1);
-
-/// The pool's results of the last week, with any late readings.
-pub(crate) fn pool_history(park: &Park<'_>) -> Result<PoolHistory, ClientError> {
-    let (from, to) = PoolHistory::period(DeliveryInterval::containing(park.status.park_time_ms));
-    let cleared = park.client.current_prices(from, to)?.intervals;
-    Ok(PoolHistory::new(&cleared))
-}
 
 /// Repeats a request until an outage is over. The user is told once, with the text of `waiting`.
 pub(crate) fn outlast_outage<T>(

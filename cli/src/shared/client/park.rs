@@ -101,7 +101,14 @@ pub(crate) const EXPORT_KEYS: [&str; 5] = [
 ];
 
 /// The keys for reading, in the order in which they are tried.
-const READER_KEYS: [&str; 4] = [TREASURER_KEY, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY];
+pub(crate) const READER_KEYS: [&str; 6] = [
+    TREASURER_KEY,
+    REGISTRAR_KEY,
+    REGULATOR_KEY,
+    TENANT_KEY,
+    NODE_KEY,
+    TENANT_KEY,
+];
 
 /// A reachable park that matches the genesis pinned in the data directory.
 #[derive(Debug)]
@@ -174,20 +181,9 @@ impl<'a> Park<'a> {
         }
     }
 
-    /// The registry. If the node hides its names, it is requested again with any key at hand.
-    pub(crate) fn registry(&self) -> Result<Registry, Failure> {
-        let public = self.client.registry()?;
-        let has_key = |name| self.settings.key_path(name).is_ok_and(|it| it.is_file());
-        if public.hides_names() && READER_KEYS.into_iter().any(has_key) {
-            // A script that cannot unlock its key still gets the public registry.
-            match self.reader_key() {
-                Ok(key) => Ok(self.private_client(key).registry()?),
-                Err(_) if !question::is_possible(self.settings) => Ok(public),
-                Err(failure) => Err(failure),
-            }
-        } else {
-            Ok(public)
-        }
+    /// A client that signs with the key for reading.
+    pub(crate) fn reader(&self) -> Result<Client, Failure> {
+        Ok(self.private_client(self.reader_key()?))
     }
 
     /// The current day in park time.
@@ -263,9 +259,15 @@ impl<'a> Park<'a> {
         secret::read_key(self.settings, &self.settings.key_path(default_name)?)
     }
 
-    /// The key for reading: `--key`, an administrative key in the data directory, or the tenant's.
+    /// The key for reading: `--key`, an administrative key in the data directory, the tenant's or
+    /// the node's. A script may be able to unlock only a later one.
     pub(crate) fn reader_key(&self) -> Result<SigningKey, Failure> {
-        self.first_key(&READER_KEYS)
+        self.first_key(&READER_KEYS).or_else(|failure| {
+            let mut others = READER_KEYS
+                .iter()
+                .filter(|_| !question::is_possible(self.settings));
+            others.find_map(|name| self.key(name).ok()).ok_or(failure)
+        })
     }
 
     /// `--key`, or the first of these keys that exists. The last one is reported as missing.
@@ -347,11 +349,13 @@ impl<'a> Park<'a> {
         key: SigningKey,
         who: &WhoArgs,
     ) -> Result<(Client, ParticipantId), Failure> {
+        let public = key.public();
+        let client = self.private_client(key);
         let participant = match &who.participant {
-            Some(name) => participant::find(&self.registry()?, name)?,
-            None => self.holder(&key.public())?,
+            Some(name) => participant::find(&client.registry()?, name)?,
+            None => self.holder(&public)?,
         };
-        Ok((self.private_client(key), participant))
+        Ok((client, participant))
     }
 
     /// The participant for whom a key signs.
@@ -675,7 +679,7 @@ fn print_progress(progress: &Progress<'_>, again: &str) {
     }
 }
 
-fn unknown_key(key: &PublicKey, error: ClientError) -> Failure {
+pub(super) fn unknown_key(key: &PublicKey, error: ClientError) -> Failure {
     match error {
         ClientError::Problem(problem) if problem.status == 404 => {
             let unknown = Rejection::UnknownKey;

@@ -28,7 +28,7 @@ pub(crate) fn nodes(
     genesis: &Genesis,
     settings: &Settings,
 ) -> Result<Vec<NodeRecord>, Failure> {
-    let reported = client.registry()?.nodes;
+    let reported = client.park()?.nodes;
     // With a read-only directory, the next check asks again.
     let _ = folder::write_json(&settings.data_dir()?.join(NODES_FILE), &reported);
     Ok(with_founders(&reported, genesis))

@@ -8,7 +8,6 @@ use wattle_formats::supply::SupplyContract;
 use wattle_market::point::PointId;
 use wattle_office::plan::order::{Trader, output_period};
 use wattle_reports::checks::order::CheckTime;
-use wattle_reports::checks::price::PoolHistory;
 
 use crate::shared::changes::failed_orders;
 use crate::shared::client::accounts;
@@ -20,7 +19,6 @@ use crate::shared::terminal::failure::Failure;
 pub(crate) fn with_trader<T>(
     key: Option<&SigningKey>,
     seller: Option<PointId>,
-    pool: &PoolHistory,
     park: &Park<'_>,
     registry: &Registry,
     plan: impl FnOnce(Trader<'_>) -> T,
@@ -56,7 +54,6 @@ pub(crate) fn with_trader<T>(
         output: past
             .as_ref()
             .map(|(recent, contracts)| (&recent[..], &contracts[..])),
-        pool,
         unconfirmed: &unconfirmed.unwrap_or_default(),
     }))
 }

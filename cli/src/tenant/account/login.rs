@@ -49,7 +49,7 @@ pub(crate) fn run(
     let summary = LoginSummary {
         park: park.genesis.park(),
         name: &park.genesis.body().name,
-        display_name: park.client.registry()?.display_name,
+        display_name: park.client.park()?.display_name,
         urls,
     };
     new.save_login()?;

@@ -5,7 +5,9 @@ mod text;
 use std::path::PathBuf;
 
 use serde::Serialize;
-use wattle_client::api::{ClearedInterval, OpenOrder, RegisteredPoint, Registry, Trade};
+use wattle_client::api::{
+    ClearedInterval, OpenOrder, Outlook, PriceSource, RegisteredPoint, Registry, Trade,
+};
 use wattle_client::{Client, ClientError};
 use wattle_formats::browser::BrowserKey;
 use wattle_formats::keys::{PublicKey, SigningKey};
@@ -16,7 +18,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::Price;
 use wattle_office::price_basis;
 use wattle_reports::checks::participant::ParticipantLabel;
-use wattle_reports::checks::price::{PoolHistory, PriceSource};
+use wattle_reports::checks::price::PoolForecast as _;
 use wattle_reports::contracts::{self, awaited_buyers};
 use wattle_reports::daily::Measure;
 use wattle_reports::offers::{Buyer, Offer};
@@ -26,7 +28,6 @@ use wattle_reports::usage::{Period, Settled, Span, Totals};
 
 use super::balance::AccountReport;
 use crate::shared::client::accounts;
-use crate::shared::client::market::pool_history;
 use crate::shared::client::park::{
     Park, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY, TREASURER_KEY, open_outbox,
 };
@@ -120,17 +121,30 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
     }
     let park = Park::open(settings)?;
     output.show_times(park.offset());
-    let registry = park.registry()?;
     let key = key(settings)?;
-    let role = match &key {
-        Some(key) => park.client.key(&key.public()).ok().map(|known| known.role),
-        None => None,
-    };
+    let known = key
+        .as_ref()
+        .and_then(|key| park.client.key(&key.public()).ok());
+    let role = known.as_ref().map(|it| it.role);
+    let is_member =
+        known.is_some_and(|it| it.revoked.is_none() && !matches!(it.role, Role::Meter(_)));
+    let member = key
+        .clone()
+        .filter(|_| is_member)
+        .map(|key| park.private_client(key));
+    let registry = member
+        .as_ref()
+        .map_or_else(|| park.client.park(), Client::registry)?;
     let whose = match role {
         Some(Role::Tenant(participant) | Role::Delegate(participant)) => Some(participant),
         _ => None,
     };
-    let mut overview = fetch_overview(&park, settings, (&registry, key.clone(), role, whose))?;
+    let mut overview = fetch_overview(
+        &park,
+        member.as_ref(),
+        settings,
+        (&registry, key.clone(), role, whose),
+    )?;
     if let Some((key, whose)) = key.zip(whose) {
         overview.key_expires_ms = expiry(&key, &park)?;
         let client = park.private_client(key);
@@ -233,14 +247,20 @@ type Caller<'a> = (
 
 fn fetch_overview(
     park: &Park<'_>,
+    member: Option<&Client>,
     settings: &Settings,
     (registry, key, role, whose): Caller<'_>,
 ) -> Result<Overview, Failure> {
     let next = park.next_open(None)?;
     let day = next.minus(DeliveryInterval::PER_DAY);
-    let cleared = park.client.prices(day, next)?.intervals;
-    let pool = pool_history(park)?;
-    let expected = pool.expected(next, registry, &park.genesis);
+    let (cleared, pool) = match member {
+        Some(client) => (
+            client.prices(day, next)?.intervals,
+            client.outlook(next, next, None)?,
+        ),
+        None => (Vec::new(), Outlook::default()),
+    };
+    let expected = pool.expected(next);
     let office = park.office(registry);
     let prices = match whose {
         Some(_) => price_basis::of_bills(whose, LocalMonth::of(office.now, park.offset()), office),
@@ -257,7 +277,7 @@ fn fetch_overview(
         balance = Some(AccountReport::fetch(park, registry, &client, whose)?);
         let orders = client.orders(whose)?.orders;
         open_orders = orders.len();
-        offer = best_offer(&client, whose, &orders, &pool, park, registry)?;
+        offer = best_offer(&client, whose, &orders, park, registry)?;
         recent_fills = client
             .trades(whose, day, next.plus(ORDER_HORIZON_INTERVALS))?
             .trades;
@@ -297,21 +317,23 @@ fn fetch_overview(
     })
 }
 
-/// The offer in the public books that would save one of a tenant's points the most.
+/// The offer in the books that would save one of a tenant's points the most.
 fn best_offer(
     client: &Client,
     tenant: ParticipantId,
     orders: &[OpenOrder],
-    pool: &PoolHistory,
     park: &Park<'_>,
     registry: &Registry,
 ) -> Result<Option<Offer>, Failure> {
     let next = park.status.next_open();
     let books = client.order_books(next, next.plus(ORDER_HORIZON_INTERVALS))?;
     let periods = books.periods;
-    if periods.iter().all(|it| it.offers.is_empty()) {
+    let mut offered = periods.iter().filter(|it| !it.offers.is_empty());
+    let Some(earliest) = offered.next() else {
         return Ok(None);
-    }
+    };
+    let latest = offered.next_back().unwrap_or(earliest);
+    let pool = client.outlook(earliest.first, latest.last, None)?;
 
     let week = (next.minus(DeliveryInterval::PER_WEEK), next.minus(1));
     let recent = accounts::current_lines(client, tenant, week)?;
@@ -321,7 +343,7 @@ fn best_offer(
         .filter(|it| it.point.participant == tenant);
     let offers = own.filter_map(|known| {
         Buyer::new(known, orders, &recent)
-            .with_pool(pool)
+            .with_pool(&pool)
             .best_offer(&periods, (registry, &park.genesis))
     });
     Ok(offers.max_by_key(Offer::saving))

@@ -21,7 +21,6 @@ use super::args::PointArgs as AgentPointArgs;
 use super::{main_meter, trade};
 use crate::shared::arguments::point::point_of;
 use crate::shared::client::accounts::lines;
-use crate::shared::client::market::pool_history;
 use crate::shared::client::park::Park;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
@@ -172,10 +171,13 @@ impl SiteHistory {
                  cancel them, or plan for this point alone with --serves point"
             ));
         }
-        let pool = pool_history(&park)?;
-        let expected = pool.expected(park.status.next_open(), &registry, &park.genesis);
+        let next = park.status.next_open();
+        let expected = client
+            .outlook(next, next, None)?
+            .at(next)
+            .and_then(|it| it.expected);
         let sales = trades
-            .then(|| trade::expected_sales(known, &client, (now, &days), &pool, &park, &registry))
+            .then(|| trade::expected_sales(known, &client, now, &days))
             .transpose()?;
         if sales.as_ref().is_some_and(Sales::is_empty) {
             warnings.push(tr!(
@@ -264,7 +266,8 @@ fn usual_meter(point: &Point, registry: &Registry) -> ServedMeter {
     let landlord = registry.month_terms.last().map(|it| it.terms.residue_owner);
     let mut own = registry.meters.iter().filter(|it| it.point == point.id);
     let has_load = own.any(|it| matches!(it.kind, MeterKind::Load | MeterKind::Import));
-    if landlord == Some(point.participant) && (!registry.boundary.is_empty() || !has_load) {
+    let has_main_meter = registry.has_main_meter(DeliveryInterval(u64::MAX));
+    if landlord == Some(point.participant) && (has_main_meter || !has_load) {
         ServedMeter::Main
     } else {
         ServedMeter::Point

@@ -37,6 +37,10 @@ pub(super) fn read(
     from: DeliveryInterval,
     now: DeliveryInterval,
 ) -> Result<ParkLoad, Failure> {
+    if registry.boundary.is_empty() && registry.has_main_meter(now) {
+        return Err(forbidden());
+    }
+
     let imports = registry.boundary.iter();
     let imports = imports.filter(|meter| meter.kind == MeterKind::Import);
     let first = imports.map(|meter| meter.from).min().ok_or_else(|| {

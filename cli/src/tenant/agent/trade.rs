@@ -9,14 +9,13 @@ use wattle_agent::order::Order;
 use wattle_agent::prelude::*;
 use wattle_agent::sales::{DAYS_BACK, Demand, Ratings, Sales};
 use wattle_client::Client;
-use wattle_client::api::{RegisteredPoint, Registry};
+use wattle_client::api::RegisteredPoint;
 use wattle_formats::event::OrderItem;
 use wattle_formats::registration::Point;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_office::plan::order::{Execution, placement};
-use wattle_ordered::Map;
-use wattle_reports::checks::price::{PoolHistory, pool_buyers_watts, stored_energy_forecast};
+use wattle_ordered::{Map, Set};
 use wattle_words::shown;
 
 use super::history::SiteHistory;
@@ -56,10 +55,8 @@ pub(super) fn deliveries(
 pub(super) fn expected_sales(
     known: &RegisteredPoint,
     client: &Client,
-    (now, days): (DeliveryInterval, &Days),
-    pool: &PoolHistory,
-    park: &Park<'_>,
-    registry: &Registry,
+    now: DeliveryInterval,
+    days: &Days,
 ) -> Result<Sales, Failure> {
     // A weekly schedule may keep the point out of the pool in any interval.
     if !known.enrolled || known.scheduled.is_some() {
@@ -71,20 +68,25 @@ pub(super) fn expected_sales(
     let mut lines = accounts::current_lines(client, known.point.participant, (from, now))?;
     lines.retain(|it| it.point == known.point.id);
     let cleared = client.current_prices(from, now)?.intervals;
-    let volumes = Map::from_iter(cleared.iter().map(|it| (it.interval, it.pool_volume)));
+    let traded = cleared.iter().filter(|it| it.pool_price.is_some());
+    let traded = Set::from_iter(traded.map(|it| it.interval));
     let demand = lines.iter().filter_map(|settled| {
         let line = &settled.last().filter(|it| it.line.actual)?.line;
-        let volume = volumes.get(&settled.interval).copied().unwrap_or_default();
-        Some((settled.interval, Demand::of(line, volume)?))
+        Some((
+            settled.interval,
+            Demand::of(line, traded.contains(&settled.interval))?,
+        ))
     });
     let demand = Map::from_iter(demand);
 
     let point = &known.point;
-    let neighbors = pool_buyers_watts(point.id, now, registry);
-    let ratings = Ratings::new(point.generation_w, neighbors);
+    let (first, last) = Sales::period(now);
+    let outlook = client.outlook(first, last, Some(point.id))?;
+    let ratings = Ratings::new(point.generation_w, outlook.buyers_w);
     let price = |at| {
-        pool.recent_price(at, registry, &park.genesis)
-            .or_else(|| stored_energy_forecast(point.generation_w, at, (registry, &park.genesis)))
+        outlook
+            .at(at)?
+            .stored
             .filter(|price| known.ask_limit <= *price)
     };
     Ok(Sales::expect(now, days, ratings, price, |at| {

@@ -7,8 +7,8 @@ use std::io::{self, Write};
 use clap::Args as ClapArgs;
 use serde::Serialize;
 use tr::tr;
-use wattle_client::ClientError;
 use wattle_client::api::{Book, BookPeriod, Level, OrderBooks, Status};
+use wattle_client::{Client, ClientError};
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::registration::MarketMode;
 use wattle_market::interval::DeliveryInterval;
@@ -59,6 +59,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
+    let client = park.reader()?;
     output.show_times(park.offset());
     let range = match args.interval {
         Some(range) => Some((
@@ -69,7 +70,7 @@ pub(crate) fn run(
     };
     let read = |status: &Status| {
         let (first, later) = range.unwrap_or((status.next_gate, ORDER_HORIZON_INTERVALS));
-        Report::read(first, later, &park)
+        Report::read(first, later, &client, &park)
     };
 
     if !args.follow {
@@ -86,7 +87,7 @@ pub(crate) fn run(
             || {
                 let status = park.client.status()?;
                 let mut report = read(&status)?;
-                report.results = results.next(&status, &park)?;
+                report.results = results.next(&status, &client)?;
                 Ok((report, status.park_time_ms))
             },
         )?;
@@ -111,11 +112,16 @@ pub(crate) fn run(
 
 impl Report {
     /// The books of `first` and of this many `later` intervals.
-    fn read(first: DeliveryInterval, later: u64, park: &Park<'_>) -> Result<Report, ClientError> {
-        let book = park.client.book(first)?;
+    fn read(
+        first: DeliveryInterval,
+        later: u64,
+        client: &Client,
+        park: &Park<'_>,
+    ) -> Result<Report, ClientError> {
+        let book = client.book(first)?;
         let listed = match later {
             0 => None,
-            _ => Some(park.client.order_books(first, first.plus(later))?),
+            _ => Some(client.order_books(first, first.plus(later))?),
         };
 
         let is_single = listed.is_none();

@@ -1,7 +1,7 @@
 //! `wattle price-index`: the daily average price of energy traded within the park.
 
 use tr::tr;
-use wattle_formats::derived::AveragePrice;
+use wattle_client::api::IndexedPrice;
 use wattle_words::moment::day_and_time;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -18,9 +18,10 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     output.show_times(park.offset());
+    let client = park.reader()?;
     let index = parts(
         park.period(args)?,
-        |from, to| park.client.price_index(from, to),
+        |from, to| client.price_index(from, to),
         |all, mut more| {
             all.days.append(&mut more.days);
             all.log = more.log;
@@ -38,8 +39,8 @@ pub(crate) fn run(
     for day in &index.days {
         let (date, _) = day_and_time(day.day, park.offset());
         let mut row = vec![date];
-        for AveragePrice { volume, price } in [day.auction, day.pool, day.together] {
-            row.push(shown::kwh(volume.0.into()));
+        for IndexedPrice { volume, price } in [day.auction, day.pool, day.together] {
+            row.push(volume.map_or_else(|| "-".to_owned(), |it| shown::kwh(it.0.into())));
             row.push(price.map_or_else(|| "-".to_owned(), shown::price));
         }
         table.row(row);

@@ -2,8 +2,10 @@
 
 use serde::Serialize;
 use tr::tr;
+use wattle_client::Client;
 use wattle_client::api::{ClearedInterval, Prices, Surplus};
-use wattle_formats::keys::SigningKey;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::DeliveryInterval;
 use wattle_reports::labels::unposted_text;
 use wattle_words::document::Document;
 use wattle_words::shown;
@@ -11,8 +13,7 @@ use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 
 use crate::shared::client::accounts::await_draft;
-use crate::shared::client::market::pool_history;
-use crate::shared::client::park::{Park, PeriodArgs, TENANT_KEY, parts};
+use crate::shared::client::park::{Park, PeriodArgs, parts};
 use crate::shared::client::records::if_available;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
@@ -38,30 +39,19 @@ pub(crate) fn run(
     let park = Park::open(settings)?;
     output.show_times(park.offset());
     let period = park.period(args)?;
-    let mut spare = None;
-    // Without a key, the node's latest draft has to do.
-    if let Ok(path) = settings.key_path(TENANT_KEY)
-        && let Ok(Some(key)) = park.key_unasked(&path)
-    {
-        if_available(await_draft(
-            &park.private_client(key.clone()),
-            None,
-            period.1,
-        ))?;
-        spare = spare_power(&park, key)?;
-    }
-    let (surplus, spare) = spare.unzip();
+    let key = park.reader_key()?;
+    let client = park.private_client(key.clone());
+    let tenant = park.holder(&key.public()).ok();
+    if_available(await_draft(&client, None, period.1))?;
+    let spare = tenant.map(|tenant| spare_power(tenant, &client, &park));
+    let (surplus, spare) = spare.transpose()?.flatten().unzip();
 
     let join = |all: &mut Prices, more: Prices| {
         all.intervals.extend(more.intervals);
         all.log = more.log;
     };
-    let current = parts(
-        period,
-        |from, to| park.client.current_prices(from, to),
-        join,
-    )?;
-    let posted = parts(period, |from, to| park.client.prices(from, to), join)?;
+    let current = parts(period, |from, to| client.current_prices(from, to), join)?;
+    let posted = parts(period, |from, to| client.prices(from, to), join)?;
     let is_unposted = |one: &ClearedInterval| {
         let index = posted
             .intervals
@@ -92,15 +82,15 @@ pub(crate) fn run(
 }
 
 /// The unsold surplus, and its hours with the prices of the tenant's first point.
-fn spare_power(park: &Park<'_>, key: SigningKey) -> Result<Option<(Surplus, Document)>, Failure> {
-    let Ok(tenant) = park.holder(&key.public()) else {
-        return Ok(None);
-    };
-    let surplus = if_available(park.private_client(key).surplus())?;
-
-    let registry = park.client.registry()?;
-    let pool = pool_history(park)?;
+fn spare_power(
+    tenant: ParticipantId,
+    client: &Client,
+    park: &Park<'_>,
+) -> Result<Option<(Surplus, Document)>, Failure> {
+    let surplus = if_available(client.surplus())?;
+    let registry = client.registry()?;
     let now = park.office(&registry).now;
+    let pool = client.outlook(now, now.plus(2 * DeliveryInterval::PER_DAY), None)?;
     let own = registry
         .points
         .iter()
@@ -132,8 +122,9 @@ fn table(
         tr!(">bids"),
         tr!(">offers"),
         tr!(">pool price"),
-        tr!(">pool kWh"),
     ];
+    let has_volumes = prices.intervals.iter().any(|one| one.pool_volume.is_some());
+    header.extend(has_volumes.then(|| tr!(">pool kWh")));
     if is_joint {
         header.extend([tr!(">day-ahead"), tr!(">DA kWh")]);
     }
@@ -141,7 +132,7 @@ fn table(
     let mut table = Table::new(&header);
     let or_dash = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
     let row = |cleared: &ClearedInterval| {
-        let pool = cleared.settled.then_some(cleared.pool_volume);
+        let pool = cleared.pool_volume.filter(|_| cleared.settled);
         let mut row = vec![
             park.interval_text(cleared.interval) + if is_unposted(cleared) { "*" } else { "" },
             or_dash(cleared.price.map(shown::price)),
@@ -149,8 +140,8 @@ fn table(
             cleared.bids.to_string(),
             cleared.offers.to_string(),
             or_dash(cleared.pool_price.map(shown::price)),
-            or_dash(pool.map(|volume| shown::kwh(volume.0.into()))),
         ];
+        row.extend(has_volumes.then(|| or_dash(pool.map(|it| shown::kwh(it.0.into())))));
         if is_joint {
             let joint = cleared.joint.as_ref();
             row.push(or_dash(joint.map(|joint| shown::price(joint.price))));

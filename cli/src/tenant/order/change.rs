@@ -10,7 +10,6 @@ use super::not_open;
 use crate::shared::changes::failed_orders::{self, open_orders};
 use crate::shared::changes::review::Consent;
 use crate::shared::changes::review::Gate;
-use crate::shared::client::market::pool_history;
 use crate::shared::client::park::{Park, TENANT_KEY};
 use crate::shared::client::trader::with_trader;
 use crate::shared::terminal::failure::Failure;
@@ -48,14 +47,9 @@ pub(super) fn change(
         quantity,
         limit,
     }];
-    let plan = with_trader(
-        Some(&key),
-        None,
-        &pool_history(park)?,
-        park,
-        &registry,
-        |trader| planner::amend(changes, trader, park.office(&registry)),
-    )?;
+    let plan = with_trader(Some(&key), None, park, &registry, |trader| {
+        planner::amend(changes, trader, park.office(&registry))
+    })?;
     let done = tr!(
         "Order {0} is now for {1} at {2}.",
         args.order,

@@ -15,7 +15,6 @@ use crate::shared::arguments::point::own_point;
 use crate::shared::arguments::schedule;
 use crate::shared::changes::review::{Consent, Gate};
 use crate::shared::client::accounts;
-use crate::shared::client::market::pool_history;
 use crate::shared::client::park::{Park, TENANT_KEY};
 use crate::shared::client::records::if_available;
 use crate::shared::files::settings::Settings;
@@ -191,8 +190,12 @@ impl Change {
                  schedule --clear"
             );
         }
-        let participation = Participation::new(point, &entries).with_pool(pool_history(park)?);
-        let mut plan = participation.change(&[self.action], &last_week, office);
+        let first = office.now.max(point.point.from);
+        let pool =
+            park.reader()?
+                .outlook(first, first.plus(8 * DeliveryInterval::PER_DAY), None)?;
+        let participation = Participation::new(point, &entries);
+        let mut plan = participation.change(&[self.action], &last_week, &pool, office);
         plan.notes.extend(self.note);
         if !plan.preview.is_empty() {
             gate = gate.with_question(tr!("Sign this change?"));

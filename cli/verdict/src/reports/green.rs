@@ -347,6 +347,13 @@ impl Green {
         self
     }
 
+    /// Leaves out the park's totals and indicators, which a node has not given to a tenant.
+    pub fn withhold_park(&mut self) {
+        self.park.0.iter_mut().for_each(|(_, value)| *value = None);
+        self.green_share = Observed::new(None, false);
+        self.figures.clear();
+    }
+
     /// Takes each whole month's totals from its account, and reports what contradicts them.
     ///
     /// # Errors

@@ -126,7 +126,9 @@ pub(crate) fn tariffs_paid(
         let tariff = registry.lease(point, period.last).tariff;
         (tariff, point.from.max(period.first))
     });
-    paid.collect()
+    let others = registry.neighborhood.iter().filter(|_| tenant.is_none());
+    let others = others.flat_map(|it| &it.park_tariffs);
+    paid.chain(others.map(|id| (*id, period.first))).collect()
 }
 
 /// Whether a version has built-in prices that are not those of the park's province and a month.

@@ -55,7 +55,6 @@ pub fn review(mut plan: Plan, park: Park<'_>, records: &dyn Records) -> Result<R
     plan.notes.extend(changes_for_sellers(&plan, park));
 
     derive::complete(&mut plan, park, records);
-    check_asset_numbers(&plan, park)?;
 
     let steps: Option<Vec<_>> = plan
         .actions
@@ -264,8 +263,6 @@ pub(crate) fn examine(
     park: Park<'_>,
     records: &dyn Records,
 ) -> Result<Examination, Refusal> {
-    check_asset_numbers(plan, park)?;
-
     // Derived actions state no value of their own.
     let is_stated = |action: &&Action| plan.derived.iter().all(|it| !it.actions.contains(action));
     let actions = || {
@@ -295,21 +292,6 @@ pub(crate) fn examine(
         examiner.show(tr!("Reason"), reason);
     }
     Ok(examiner.result)
-}
-
-/// An amendment repeats its meter's asset number.
-fn check_asset_numbers(plan: &Plan, park: Park<'_>) -> Result<(), Refusal> {
-    let mut actions = plan.corrected_inputs.iter().chain(&plan.actions);
-    if park.registry.hides_names() && actions.any(|it| matches!(it, Action::AmendMeter(_))) {
-        return Err(Refusal::new(
-            tr!("this would erase a meter's asset number, which the node did not show"),
-            tr!(
-                "run the command on the computer that has {}",
-                "registrar.pem"
-            ),
-        ));
-    }
-    Ok(())
 }
 
 /// The guards, which add what they find to a plan. Its statements are examined together, so that a

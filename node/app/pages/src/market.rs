@@ -256,6 +256,10 @@ pub fn outlook(next_day: &NextDayPrices, utc_offset_minutes: i16) -> Markup {
 
 /// Today's auction and pool prices, charted with the retail price.
 pub fn prices(day: &DayPrices) -> Markup {
+    if day.cleared.is_empty() {
+        return retail_prices(day);
+    }
+
     let of = |price: fn(&ClearedInterval) -> Option<Price>| {
         let mut values = vec![None; day.grid.len()];
         for one in &day.cleared {
@@ -281,8 +285,12 @@ pub fn prices(day: &DayPrices) -> Markup {
     todays_card(chart, day)
 }
 
-/// Today's retail price alone, for a park without a market.
+/// Today's retail price alone, if the park has one that is public.
 pub(crate) fn retail_prices(day: &DayPrices) -> Markup {
+    if day.grid.iter().all(Option::is_none) {
+        return html! {};
+    }
+
     todays_card(retail_chart(tr!("Today's prices"), day), day)
 }
 

@@ -21,7 +21,7 @@ use wattle_words::{moment, shown};
 
 use crate::assets::{PARK_SCRIPT, PARK_STYLE};
 use crate::frame::Content;
-use crate::market::{Auction, DayPrices, prices, retail_prices};
+use crate::market::{DayPrices, prices, retail_prices};
 use crate::notice::dated;
 use crate::observed::co2_stat;
 use crate::ui::heading;
@@ -95,11 +95,9 @@ pub struct Park {
     pub day: ParkDay,
     /// Buildings with meters.
     pub buildings: Vec<Building>,
-    /// Not shown, because the order book is on the trading page.
-    pub auctions: Vec<Auction>,
-    /// Prices of today.
+    /// Today's prices. Those of the market are only for the intervals with a public volume.
     pub prices: DayPrices,
-    /// A recent copy of the registry.
+    /// A recent copy of the whole registry.
     pub registry: Arc<Registry>,
     /// The time of the node's last entry, if the node may be behind the others.
     pub stale_since: Option<Timestamp>,
@@ -118,6 +116,8 @@ pub struct Overview<'a> {
     pub buildings: &'a [Building],
     /// The day's totals.
     pub day: &'a ParkDay,
+    /// Today's prices.
+    pub prices: &'a DayPrices,
     /// The annual ratios, for a signed-in reader.
     pub year: Option<[Ratio; 3]>,
     /// The year's energy and CO₂, for a signed-in reader.
@@ -133,6 +133,7 @@ impl<'a> Overview<'a> {
             park,
             buildings: &park.buildings,
             day: &park.day,
+            prices: &park.prices,
             year: None,
             months: None,
             flows,
@@ -166,9 +167,9 @@ impl<'a> Overview<'a> {
         } };
         let has_market = self.has_market();
         let today = if has_market {
-            prices(&park.prices)
+            prices(self.prices)
         } else {
-            retail_prices(&park.prices)
+            retail_prices(self.prices)
         };
         let body = html! {
             (heading(&tr!("Park overview"), &self.purpose(has_market), clock))

@@ -10,8 +10,6 @@ pub(crate) mod order;
 
 pub use fields::Fields;
 
-use std::collections::BTreeMap;
-
 use maud::{Markup, html};
 use tr::tr;
 use wattle_client::api::{
@@ -32,7 +30,6 @@ use wattle_office::{Park, directory, price_basis};
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::checks::order::CheckTime;
 use wattle_reports::checks::price::{PoolHistory, grid_price};
-use wattle_reports::contracts::comparison::Estimate;
 use wattle_reports::labels::building_name;
 use wattle_reports::trading::has_sellers;
 
@@ -75,7 +72,7 @@ pub struct Account {
     pub contracts: Vec<SupplyContract>,
     /// Park time.
     pub now: CheckTime,
-    /// The park's registry.
+    /// The registry, as far as the tenant may read it.
     pub registry: Registry,
     /// The park's genesis.
     pub genesis: Genesis,
@@ -93,8 +90,8 @@ pub struct Market {
     pub auctions: Vec<Auction>,
     /// The tenant's recent fills. An order that lapsed is a fill of zero energy.
     pub fills: Vec<Trade>,
-    /// What each proposed contract would have changed, by contract and buyer's point.
-    pub estimates: BTreeMap<(u64, PointId), Estimate>,
+    /// What each proposed contract would have changed.
+    pub estimates: Vec<wattle_client::api::ContractEstimate>,
     /// The solar energy that found no buyer in recent days.
     pub surplus: wattle_client::api::Surplus,
     /// The neighbors' offer that would save the tenant the most.
@@ -254,7 +251,6 @@ impl Account {
             funds: Some((&self.orders, self.available)),
             account: &|| Some(self.summary.clone()),
             output: self.output.as_deref().map(|it| (it, &self.contracts[..])),
-            pool: &self.pool,
             unconfirmed: &[],
         })
     }

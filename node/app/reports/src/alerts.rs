@@ -19,7 +19,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::Money;
 
 use crate::account::{Customer, EntryKind, bill_number, fen};
-use crate::changes::{ChangeDetails, is_tariff};
+use crate::changes::ChangeDetails;
 use crate::payment::Date;
 use crate::receivables::Receivable;
 
@@ -316,7 +316,7 @@ impl Recipient {
                 }
             }
             (Fact::Billing(BillingFact::Backdated(it)), Some((id, _))) => details.explain(it, *id),
-            (Fact::Billing(BillingFact::Backdated(it)), None) if is_tariff(it) => {
+            (Fact::Billing(BillingFact::Backdated(it)), None) if it.is_of_tariff() => {
                 let has_point = |id| {
                     registry
                         .points

@@ -23,13 +23,25 @@ pub fn sheet_reason(month: LocalMonth) -> String {
     tr::tr!("the billing sheet for {}", month)
 }
 
+/// The reason for the terms that follow from a month's utility bill.
+pub fn utility_bill_reason(month: LocalMonth) -> String {
+    tr::tr!("the utility bill for {}", month)
+}
+
 /// Whether a month's sheet gave a reason. A tenant's view does not show whether a price preceded
 /// its readings, so its reason decides.
 pub fn is_sheet_reason(reason: &str, month: LocalMonth) -> bool {
+    is_in_any_language(reason, || sheet_reason(month))
+}
+
+/// Whether a month's utility bill gave a reason. A tenant's view lacks that bill.
+pub(crate) fn is_utility_bill_reason(reason: &str, month: LocalMonth) -> bool {
+    is_in_any_language(reason, || utility_bill_reason(month))
+}
+
+fn is_in_any_language(text: &str, message: impl Fn() -> String) -> bool {
     let languages = [Language::English, Language::Chinese];
-    languages
-        .into_iter()
-        .any(|it| within(it, || sheet_reason(month)) == reason)
+    languages.into_iter().any(|it| within(it, &message) == text)
 }
 
 /// Details of retroactive changes that only their events record.
@@ -45,11 +57,6 @@ pub struct ChangeDetails {
     reads: BTreeMap<(MeterId, DeliveryInterval, u64), BillingRead>,
     /// The energy with guessed hours that approvals recorded, by participant, month and entry.
     guessed: BTreeMap<(ParticipantId, LocalMonth, u64), Vec<GuessedEnergy>>,
-}
-
-/// Whether a change sets a tariff's prices.
-pub fn is_tariff(change: &Backdated) -> bool {
-    matches!(change.action.as_str(), "set_tariff" | "set_calendar_tariff")
 }
 
 impl ChangeDetails {
@@ -169,7 +176,9 @@ impl ChangeDetails {
                 && lease.event > change.event
                 && changes_tariff(lease, registry)
         };
-        all.retain(|change| !is_tariff(change) || !leases.iter().any(|own| reports(own, change)));
+        all.retain(|change| {
+            !change.is_of_tariff() || !leases.iter().any(|own| reports(own, change))
+        });
     }
 
     /// Gives a backdated lease the reason that was recorded for this tenant before it.

@@ -1,6 +1,7 @@
 //! The terms and status of pay-as-produced solar contracts.
 
 pub mod comparison;
+pub mod estimate;
 
 use crate::checks::participant::ParticipantLabel;
 use tr::tr;
@@ -42,11 +43,8 @@ pub fn fields(
     let mut fields = terms(&contract.offer, registry, offset);
     for ((point, _), share) in contract.offer.buyers.iter().zip(&contract.shares) {
         let parties = [*point, contract.offer.plant];
-        let ends = registry
-            .points
-            .iter()
-            .filter(|row| parties.contains(&row.point.id));
-        let until = ends.filter_map(|row| row.until).fold(share.until, Ord::min);
+        let ends = parties.into_iter().filter_map(|id| registry.holder(id)?.1);
+        let until = ends.fold(share.until, Ord::min);
         let status = match (share.from, contract.from) {
             (Some(own), Some(all)) if own.max(all) < until => {
                 tr!(
@@ -71,12 +69,11 @@ pub fn running(
     now: DeliveryInterval,
     registry: &Registry,
 ) -> Vec<String> {
-    let point = |id: PointId| registry.points.iter().find(|row| row.point.id == id);
     let sentence = |contract: &SupplyContract, buyer: PointId, share: &SupplyShare| {
-        let [plant, buyer] = [point(contract.offer.plant)?, point(buyer)?];
-        let until = [plant.until, buyer.until].into_iter().flatten();
+        let (seller, plant_until) = registry.holder(contract.offer.plant)?;
+        let (buyer, buyer_until) = registry.holder(buyer)?;
+        let until = [plant_until, buyer_until].into_iter().flatten();
         let supply = share.from?.max(contract.from?)..until.fold(share.until, Ord::min);
-        let [seller, buyer] = [plant, buyer].map(|row| row.point.participant);
         let name = |id| ParticipantLabel::of(registry, id).name.unwrap_or_default();
         let id = contract.id;
         let price = price_text(contract.offer.price);
@@ -126,11 +123,11 @@ pub fn awaited_buyers(
 }
 
 fn terms(offer: &SupplyOffer, registry: &Registry, offset: i16) -> Vec<(String, String)> {
-    let party = |id: PointId| match registry.points.iter().find(|row| row.point.id == id) {
-        Some(row) => tr!(
+    let party = |id: PointId| match registry.holder(id) {
+        Some((holder, _)) => tr!(
             "point {0} of {1}",
             id.0,
-            ParticipantLabel::of(registry, row.point.participant)
+            ParticipantLabel::of(registry, holder)
         ),
         None => id.0.to_string(),
     };

@@ -320,7 +320,11 @@ impl Bill {
             has_batteries: registry
                 .meters
                 .iter()
-                .any(|it| it.kind == MeterKind::Discharge),
+                .any(|it| it.kind == MeterKind::Discharge)
+                || registry
+                    .neighborhood
+                    .as_ref()
+                    .is_some_and(|it| it.has_battery),
             formulas: formulas::FormulaInputs::default(),
             changes,
             moved: moved.collect(),

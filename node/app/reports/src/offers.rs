@@ -1,6 +1,6 @@
 //! Finds the offer in the public order books that would save a point the most.
 
-use crate::checks::price::{PoolHistory, grid_price};
+use crate::checks::price::{PoolForecast, grid_price};
 use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{BookPeriod, OpenOrder, RegisteredPoint, Registry, SettledLine};
@@ -46,7 +46,7 @@ pub struct Buyer<'a> {
     point: &'a RegisteredPoint,
     orders: &'a [OpenOrder],
     recent: &'a [SettledLine],
-    pool: Option<&'a PoolHistory>,
+    pool: Option<&'a dyn PoolForecast>,
 }
 
 impl<'a> Buyer<'a> {
@@ -66,7 +66,7 @@ impl<'a> Buyer<'a> {
 
     /// Adds the pool's recent prices. Without them, a point in the pool is shown no offer.
     #[must_use]
-    pub fn with_pool(self, pool: &'a PoolHistory) -> Self {
+    pub fn with_pool(self, pool: &'a dyn PoolForecast) -> Self {
         Buyer {
             pool: Some(pool),
             ..self
@@ -124,7 +124,7 @@ impl<'a> Buyer<'a> {
         let most = left.min(rated).min(self.usual_need(at)?);
         let quantity = Some(WattHours(most.0 - most.0 % QUANTITY_MIN.0)).filter(|it| it.0 > 0)?;
 
-        let own_price = self.usual_price(at, quantity, grid, wheeling, (registry, genesis))?;
+        let own_price = self.usual_price(at, quantity, grid, wheeling)?;
         let delivered = Price(price.0 + wheeling.0);
         (delivered < own_price).then_some(Offer {
             point: point.id,
@@ -164,7 +164,6 @@ impl<'a> Buyer<'a> {
         quantity: WattHours,
         grid: Price,
         wheeling: Price,
-        (registry, genesis): (&Registry, &Genesis),
     ) -> Option<Price> {
         if !self.point.enrolled && self.point.scheduled.is_none() {
             return Some(grid);
@@ -181,7 +180,7 @@ impl<'a> Buyer<'a> {
             let saved = i128::from(pooled.0) * i128::from(grid.0 - delivered.0);
             Price(grid.0 - narrow(saved / i128::from(quantity.0)))
         };
-        let days = self.pool?.comparable(at, registry, genesis);
+        let days = self.pool?.comparable(at);
         if days.len() < COMPARABLE_DAYS_MIN {
             return None;
         }

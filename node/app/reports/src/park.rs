@@ -19,11 +19,9 @@ use disclosure::publishable;
 /// Who reads the totals.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Audience {
-    /// Anyone. Every metered total needs three contributors.
+    /// Visitors and tenants. Every total needs three contributors.
     #[default]
     Public,
-    /// Tenants, who can also read the park's green energy totals.
-    Tenants,
     /// Administrative roles, who can read every meter.
     Office,
 }
@@ -41,10 +39,8 @@ pub struct Totals {
     green: Option<i64>,
     /// Whether its exact difference from another total would reveal a meter, such as a battery's.
     is_green_sensitive: bool,
-    /// The volume of the auctions and the surplus pool, which is public.
-    pub market: i64,
-    /// Deliveries under solar contracts.
-    pub contracts: Option<i64>,
+    /// The volume of the auctions, the surplus pool and the solar contracts.
+    pub traded: Option<i64>,
     /// The participants' trading savings in nano-yuan.
     pub savings: Option<i64>,
     /// The emission factor recorded at settlement.
@@ -83,6 +79,8 @@ impl Part {
             *sum += narrow(value);
         }
         self.savings = self.savings.saturating_add(narrow(energy.savings()));
+        self.sold += narrow(energy.sold - energy.exported).max(line.contracted.0);
+        self.bought += narrow(energy.received).max(-line.contracted.0);
     }
 }
 
@@ -92,12 +90,10 @@ impl Totals {
         cleared: &ClearedInterval,
         facts: &[(u64, Fact)],
         holders: &Map<PointId, ParticipantId>,
-    ) -> [Totals; 3] {
+    ) -> [Totals; 2] {
         let joint = cleared.joint.as_ref().map_or(0, |joint| joint.volume.0);
-        let mut office = Totals {
-            market: cleared.volume.0 + joint + cleared.pool_volume.0,
-            ..Totals::default()
-        };
+        let mut traded = cleared.volume.0 + joint + cleared.pool_volume.unwrap_or_default().0;
+        let mut office = Totals::default();
         let mut parts: Map<_, Part> = Map::new();
         for (_, fact) in facts
             .iter()
@@ -112,43 +108,30 @@ impl Totals {
                     office.is_estimate |= !run.line.actual;
                 }
                 Booking::Deliveries(_, ref point, deliveries) => {
-                    for it in deliveries.iter().filter(|it| it.buyer == *point) {
-                        parts.entry(holders.get(&it.plant)).or_default().sold += it.energy.0;
-                        parts.entry(holders.get(point)).or_default().bought += it.energy.0;
-                    }
+                    let bought = deliveries.iter().filter(|it| it.buyer == *point);
+                    traded += bought.map(|it| it.energy.0).sum::<i64>();
                 }
                 Booking::Interval(run) => office.milligrams_per_kwh = run.factor.milligrams_per_kwh,
                 _ => {}
             }
         }
+        office.traded = Some(traded);
         office.disclose(&parts.into_values().collect::<Vec<_>>())
     }
 
-    fn disclose(mut self, parts: &[Part]) -> [Totals; 3] {
+    fn disclose(mut self, parts: &[Part]) -> [Totals; 2] {
         let sum =
             |of: &dyn Fn(&Part) -> i64| Some(parts.iter().map(of).fold(0, i64::saturating_add));
         [self.load, self.solar, self.grid, _, _, _, self.green] =
             std::array::from_fn(|column| sum(&|it| it.energy[column]));
-        (self.contracts, self.savings) = (sum(&|it| it.sold), sum(&|it| it.savings));
+        self.savings = sum(&|it| it.savings);
 
         let is_safe =
             |of: fn(&Part) -> i64| publishable(&Vec::from_iter(parts.iter().map(|it| [of(it)])))[0];
         let energy = Vec::from_iter(parts.iter().map(|it| it.energy));
         let [load, solar, grid, .., green] = publishable(&energy);
-        // Contracts deliver a share of generation, and savings are that energy times a price.
-        let restrict = |totals: Totals, contracts: bool| Totals {
-            contracts: totals.contracts.filter(|_| contracts),
-            savings: totals
-                .savings
-                .filter(|_| contracts && is_safe(|it| it.savings)),
-            ..totals
-        };
-        let tenants = Totals {
-            grid: self
-                .grid
-                .filter(|_| is_safe(|it| it.energy[3] + it.energy[4])),
-            ..restrict(self, is_safe(|it| it.bought))
-        };
+        // Savings are the traded energy times a price.
+        let has_many_traders = is_safe(|it| it.sold) && is_safe(|it| it.bought);
         let public = Totals {
             load: self.load.filter(|_| load),
             solar: self.solar.filter(|_| solar),
@@ -157,9 +140,13 @@ impl Totals {
                 .green
                 .filter(|energy| *energy == 0 || solar && is_safe(|it| it.energy[6])),
             is_green_sensitive: !green,
-            ..restrict(tenants, is_safe(|it| it.sold))
+            traded: self.traded.filter(|_| has_many_traders),
+            savings: self
+                .savings
+                .filter(|_| has_many_traders && is_safe(|it| it.savings)),
+            ..self
         };
-        [public, tenants, self]
+        [public, self]
     }
 
     /// Keeps the load and generation that were published before all meters had reported, because
@@ -259,11 +246,7 @@ impl ParkDay {
 
     /// Energy traded within the park in Wh.
     pub fn traded(&self) -> Sum {
-        Sum::of(
-            self.intervals
-                .values()
-                .flat_map(|it| [Some(it.market), it.contracts]),
-        )
+        Sum::of(self.intervals.values().map(|it| it.traded))
     }
 
     /// Trading savings in nano-yuan.
@@ -357,11 +340,11 @@ mod tests {
                 .avoided_ug()
                 .value
             });
-        assert_eq!(avoided, [800, 823, 823].map(Some));
+        assert_eq!(avoided, [800, 823].map(Some));
     }
 
     #[test]
-    fn contract_deliveries_and_their_savings_reveal_no_single_plant_or_buyer() {
+    fn trades_and_their_savings_reveal_no_single_plant_or_buyer() {
         let visible = |sellers: i64, buyers: i64| {
             let part = |sold, bought| Part {
                 sold,
@@ -373,14 +356,16 @@ mod tests {
             let parts: Vec<_> = sales
                 .chain((0..buyers).map(|_| part(0, 60 / buyers)))
                 .collect();
-            Totals::default()
-                .disclose(&parts)
-                .map(|it| (it.contracts, it.savings))
+            let totals = Totals {
+                traded: Some(60),
+                ..Totals::default()
+            };
+            totals.disclose(&parts).map(|it| (it.traded, it.savings))
         };
         let none = (None, None);
         let all = |savings| (Some(60), Some(savings));
-        assert_eq!(visible(3, 3), [all(6); 3]);
-        assert_eq!(visible(1, 3), [none, all(4), all(4)]);
-        assert_eq!(visible(3, 2), [none, none, all(5)]);
+        assert_eq!(visible(3, 3), [all(6); 2]);
+        assert_eq!(visible(1, 3), [none, all(4)]);
+        assert_eq!(visible(3, 2), [none, all(5)]);
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::checks::price::{PoolHistory, PriceSource, grid_price};
+use crate::checks::price::{PoolForecast, grid_price, source_text};
 use tr::tr;
 use wattle_client::api::{Registry, Surplus};
 use wattle_formats::genesis::Genesis;
@@ -70,7 +70,7 @@ pub fn by_hour(
 /// in a park without plants.
 pub fn spare_hours(
     surplus: &Surplus,
-    pool: &PoolHistory,
+    pool: &dyn PoolForecast,
     point: PointId,
     now: DeliveryInterval,
     registry: &Registry,
@@ -102,7 +102,7 @@ pub fn spare_hours(
     for &(hour, energy) in &surplus.hours {
         let at = tomorrow.plus(u64::from(hour) * DeliveryInterval::PER_HOUR);
         let wheeling = registry.price_schedule(genesis).terms(at).wheeling;
-        let expected = pool.expected(at, registry, genesis);
+        let expected = pool.expected(at);
         let solar = expected.map(|it| Price(it.price.0 + wheeling.0));
         let prices = solar.zip(grid_price(point, at, (registry, genesis)));
         let is_cheaper = |(solar, grid): &(Price, Price)| solar < grid && Some(*solar) < by_day;
@@ -135,7 +135,7 @@ pub fn spare_hours(
             "This energy found no buyer in recent days. Prices are tomorrow's, in CNY/kWh with \
              wheeling. The energy of fewer than three sellers stays private."
         )]);
-        document.notes(PriceSource::text_of_all(sources).map(|it| tr!("Solar prices are {}.", it)));
+        document.notes(source_text(sources).map(|it| tr!("Solar prices are {}.", it)));
     }
     if surplus.has_unknown {
         document.text(tr!(

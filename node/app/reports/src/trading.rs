@@ -7,6 +7,7 @@ use wattle_formats::bill::{Bill, LineKind};
 use wattle_formats::books::{LineAmount, narrow};
 use wattle_formats::registration::{Meter, MeterKind, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price};
 use wattle_words::shown;
 
@@ -134,6 +135,10 @@ pub fn assess(
 /// Whether anybody can sell to a tenant. The landlord's hand-read plants cannot, until they join
 /// the surplus pool.
 pub fn has_sellers(registry: &Registry, at: DeliveryInterval) -> bool {
+    if let Some(neighborhood) = &registry.neighborhood {
+        return neighborhood.has_sellers;
+    }
+
     let landlord = registry
         .month_terms
         .last()
@@ -172,22 +177,41 @@ fn can_deliver(kind: MeterKind) -> bool {
 /// Whether the surplus pool has a neighbor with whom a point could trade, because one of the two
 /// can sell.
 pub fn has_counterparty(own: &RegisteredPoint, at: DeliveryInterval, registry: &Registry) -> bool {
+    let (has_member, has_seller) = pool_neighbors(own.point.participant, at, registry);
+    has_seller || has_member && selling_points(at, registry).contains(&own.point.id)
+}
+
+/// Whether a participant has a neighbor in the surplus pool, and one there who can sell.
+pub fn pool_neighbors(
+    own: ParticipantId,
+    at: DeliveryInterval,
+    registry: &Registry,
+) -> (bool, bool) {
+    if let Some(neighborhood) = &registry.neighborhood {
+        return (neighborhood.has_pool_member, neighborhood.has_pool_seller);
+    }
+
+    let sellers = selling_points(at, registry);
+    let members = registry.points.iter().filter(|other| {
+        other.point.participant != own
+            && other.until.is_none_or(|end| at < end)
+            && (other.enrolled || other.scheduled.is_some())
+    });
+    let has_seller = members.clone().any(|it| sellers.contains(&it.point.id));
+    (members.count() > 0, has_seller)
+}
+
+fn selling_points(at: DeliveryInterval, registry: &Registry) -> Vec<PointId> {
     let plants = registry
         .meters
         .iter()
         .filter(|meter| can_deliver(meter.kind));
     let installed = || registry.billing.iter().flat_map(|it| &it.meters);
-    let sellers = Vec::from_iter(plants.map(|plant| {
+    let points = plants.map(|plant| {
         let current = installed().find(|it| it.meter == plant.id);
         current.and_then(|it| it.point(at)).unwrap_or(plant.point)
-    }));
-
-    registry.points.iter().any(|other| {
-        other.point.participant != own.point.participant
-            && other.until.is_none_or(|end| at < end)
-            && (other.enrolled || other.scheduled.is_some())
-            && (sellers.contains(&own.point.id) || sellers.contains(&other.point.id))
-    })
+    });
+    points.collect()
 }
 
 /// A retail price with the participant's loss uplift, if that is the same for all its points.
@@ -306,7 +330,7 @@ impl MonthTerms {
                 || bill.is_some_and(|it| has_line(&it.bill, &[LineKind::PowerFactor])),
             has_valley_deduction: has_valley
                 && registry.leases().is_some_and(|it| it.from <= last)
-                && registry.boundary.iter().any(|it| it.from <= last),
+                && registry.has_main_meter(last),
         }
     }
 

@@ -20,7 +20,7 @@ use super::Extent;
 pub struct BillingStatus {
     /// Unclosed months under the billing rules, oldest first.
     pub months: Vec<UnclosedMonth>,
-    /// Utility bill items by month.
+    /// Utility bill items by month. Only for administrative roles.
     pub bill_lines: Vec<(LocalMonth, GridLines)>,
     /// Notes that await the registrar's countersignature.
     pub pending_notes: Vec<PendingNote>,
@@ -46,7 +46,7 @@ pub struct UnclosedMonth {
     pub approved: bool,
     /// When it closes. Until it is locked, this assumes no approval and no outage.
     pub closes_ms: Timestamp,
-    /// The recorded utility bill.
+    /// The recorded utility bill. Only for administrative roles.
     pub utility_bill: Option<UtilityBill>,
     /// Import at the main meters, if known. Only for administrative roles.
     pub imported: Option<WattHours>,
@@ -55,10 +55,11 @@ pub struct UnclosedMonth {
 }
 
 impl UnclosedMonth {
-    /// Omits the main meters, whose running totals would reveal the neighbors' load.
+    /// Omits the main meters and the utility bill, whose totals would reveal the neighbors' load.
     #[must_use]
     pub fn without_metering(&self) -> UnclosedMonth {
         UnclosedMonth {
+            utility_bill: None,
             imported: None,
             exported: None,
             ..self.clone()

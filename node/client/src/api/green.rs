@@ -28,7 +28,8 @@ pub struct GreenMonth {
     /// The number of intervals awaiting final settlement.
     pub provisional: u64,
     /// Park totals.
-    pub park: GreenPark,
+    /// A tenant gets them only for a closed month, and if they reveal no neighbor.
+    pub park: Option<GreenPark>,
     /// The participant's points, without `restatements`.
     pub points: Vec<GreenPoint>,
     /// The view that the park totals show.
@@ -147,7 +148,7 @@ impl GreenMonth {
             settled: None,
             intervals: 0,
             provisional: 0,
-            park: GreenPark::default(),
+            park: None,
             points: Vec::new(),
             view: View::Restated,
             restatements: Vec::new(),

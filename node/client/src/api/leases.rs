@@ -204,21 +204,6 @@ impl Registry {
         self.capacity.as_ref().map_or(&[], |it| &it.utility_lines)
     }
 
-    /// Removes the quantities from those lines, because anyone may read the registry.
-    pub fn hide_utility_quantities(&mut self) {
-        for lines in self
-            .capacity
-            .iter_mut()
-            .flat_map(|it| &mut it.utility_lines)
-        {
-            let mut public = UtilityLines::new(lines.month);
-            public.prices = lines.prices;
-            public.windows = std::mem::take(&mut lines.windows);
-            public.surcharge = lines.surcharge;
-            *lines = public;
-        }
-    }
-
     /// Whether a month is billed at the prices of its utility bill, which are not recorded yet.
     pub fn awaits_utility_prices(&self, month: LocalMonth) -> bool {
         let latest = self.utility_lines().iter().rfind(|it| it.month <= month);
@@ -332,8 +317,7 @@ impl Registry {
     }
 }
 
-/// Anyone may read the registry, so it holds only this hash of the seller's details, which include
-/// a bank account.
+/// The registry holds only this hash of the seller's details, which include a bank account.
 fn digest(seller: &Party) -> Hash {
     sha256(&[&codec::encode(seller)])
 }

@@ -10,7 +10,7 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price, WattHours};
 
-/// `GET /v1/book?interval=N`: the public order book for one interval.
+/// `GET /v1/book?interval=N`: the anonymous order book for one interval.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Book {
@@ -32,7 +32,7 @@ pub struct Book {
     pub log: Extent,
 }
 
-/// `GET /v1/order-books?from=N&to=N`: the public order books of the intervals that have orders.
+/// `GET /v1/order-books?from=N&to=N`: the anonymous order books of the intervals that have orders.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OrderBooks {
@@ -139,14 +139,32 @@ pub struct IndexedDay {
     /// The first interval of the day.
     pub day: DeliveryInterval,
     /// Forward trades.
-    pub auction: AveragePrice,
+    pub auction: IndexedPrice,
     /// Surplus pool trades at initial settlement.
-    pub pool: AveragePrice,
-    /// Forward and pool trades combined.
-    pub together: AveragePrice,
+    pub pool: IndexedPrice,
+    /// Forward and pool trades combined. A tenant gets no price for a day that has both, because it
+    /// would reveal the pool's volume.
+    pub together: IndexedPrice,
     /// The ledger entry index.
     #[serde(default)]
     pub leaf: u64,
+}
+
+/// The volume-weighted price of a day's trades.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IndexedPrice {
+    /// The traded watt-hours. Only administrative roles get those of the pool.
+    pub volume: Option<WattHours>,
+    /// The price, rounded down; null if nothing was traded.
+    pub price: Option<Price>,
+}
+
+impl From<AveragePrice> for IndexedPrice {
+    fn from(AveragePrice { volume, price }: AveragePrice) -> IndexedPrice {
+        let volume = Some(volume);
+        IndexedPrice { volume, price }
+    }
 }
 
 /// Clearing results for one interval.
@@ -174,8 +192,9 @@ pub struct ClearedInterval {
     pub settled: bool,
     /// The surplus pool price in the latest settlement; null if nothing matched.
     pub pool_price: Option<Price>,
-    /// Watt-hours matched in the pool in the latest settlement.
-    pub pool_volume: WattHours,
+    /// Watt-hours matched in the pool in the latest settlement. Null for a tenant, because they can
+    /// be one neighbor's surplus or demand.
+    pub pool_volume: Option<WattHours>,
     /// The index of the latest ledger entry for these results.
     #[serde(default)]
     pub leaf: u64,

@@ -272,13 +272,13 @@ pub struct Months {
     /// Participants in default who are visible to the caller.
     pub in_default: Vec<InDefault>,
     /// Grid charges collected but not yet billed by the utility.
-    pub grid: Money,
+    pub grid: Option<Money>,
     /// The balancing account, which pays for defaults first.
-    pub balancing: Money,
+    pub balancing: Option<Money>,
     /// Fixed fees.
-    pub fees: Money,
+    pub fees: Option<Money>,
     /// The difference between grid charges collected and utility bills.
-    pub residue: Money,
+    pub residue: Option<Money>,
     /// The ledger position of this response.
     pub log: Extent,
 }

@@ -22,7 +22,7 @@ use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_market::units::Price;
 
-/// `GET /v1/registry`.
+/// `GET /v1/registry`, as far as its key may read it, or `GET /v1/park`.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Registry {
@@ -77,27 +77,11 @@ pub struct Registry {
     /// Meter attributes, once the billing rules are activated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub billing: Option<super::RegisteredBilling>,
+    /// The rest of the park, if the registry has only one tenant's points, meters and tariffs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub neighborhood: Option<super::Neighborhood>,
     /// The ledger position of this response.
     pub log: Extent,
-}
-
-impl Registry {
-    /// Replaces each name by `#` and its ID, and removes asset numbers and plant codes.
-    pub fn hide_names(&mut self) {
-        for participant in &mut self.participants {
-            participant.name = format!("#{}", participant.id);
-        }
-        let meters = self.billing.iter_mut().flat_map(|it| &mut it.meters);
-        for (_, setup) in meters.flat_map(|it| &mut it.setups) {
-            (setup.asset, setup.plant) = (None, None);
-        }
-    }
-
-    /// Whether the node has hidden the names, because the request was not signed.
-    pub fn hides_names(&self) -> bool {
-        let is_hidden = |it: &Participant| it.name == format!("#{}", it.id);
-        !self.participants.is_empty() && self.participants.iter().all(is_hidden)
-    }
 }
 
 /// Fixed feed-in, export and wheeling prices.
@@ -185,8 +169,8 @@ pub struct RegisteredSettings {
     /// The account of shared losses that goes with each of those calculations.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub loss_balances: Vec<wattle_formats::record::LossBalance>,
-    /// The latest lines of each month's utility bill, oldest month first. A request that is not
-    /// signed gets only their prices and hours.
+    /// The latest lines of each month's utility bill, oldest month first. Only administrative
+    /// roles get more than their prices and hours.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub utility_lines: Vec<wattle_formats::record::UtilityLines>,
     /// All emission factors in mg/kWh with their first intervals, if the factor was ever changed.

@@ -4,7 +4,7 @@ use super::Registry;
 use wattle_formats::genesis::{Genesis, GenesisBody};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::resale::AveragePricing;
-use wattle_market::schedule::{PriceRecords, PriceSchedule, Rates};
+use wattle_market::schedule::{ParkPrices, PriceRecords, PriceSchedule, Rates};
 use wattle_market::settlement::ParkTerms;
 use wattle_market::spot::SpotTerms;
 use wattle_market::tariff::TariffId;
@@ -67,7 +67,11 @@ impl PriceRecords for RegistryPrices<'_, '_> {
         self.registry.leases().is_some_and(|it| it.from <= at)
     }
 
+    fn stated(&self, at: DeliveryInterval) -> Option<ParkPrices> {
+        self.registry.neighborhood.as_ref()?.prices_at(at)
+    }
+
     fn has_one_connection(&self, at: DeliveryInterval) -> bool {
-        self.registry.boundary.iter().any(|meter| meter.from <= at)
+        self.registry.has_main_meter(at)
     }
 }

@@ -157,7 +157,7 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<Prices, ClientError> {
-        self.json(&format!(
+        self.private(&format!(
             "/v1/prices?from={}&to={}&draft=true",
             from.0, to.0
         ))

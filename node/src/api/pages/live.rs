@@ -4,7 +4,7 @@ use super::super::failure::Failure;
 use super::super::history::indexed;
 use super::super::market::book_of;
 use super::super::park::status_of;
-use super::super::registry::{hides_names, registry_of};
+use super::super::registry::shared_registry;
 use super::super::{Api, year};
 use super::flows::{BilledMonth, UnredactedFlows};
 use super::today::Today;
@@ -23,18 +23,19 @@ use std::time::Duration;
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 use wattle_client::api::{ClearedInterval, Registry};
-use wattle_formats::registration::TariffId;
+use wattle_formats::registration::{ParticipantId, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter, Timestamp};
 use wattle_market::units::Price;
 use wattle_office::Fields;
-use wattle_ordered::Map;
+use wattle_ordered::{Map, Set};
 use wattle_pages::frame::{Part, Viewer};
 use wattle_pages::market::{Auction, DayPrices};
 use wattle_pages::park::Overview;
 use wattle_pages::{Language, park};
+use wattle_reports::park::disclosure::CONTRIBUTORS_MIN;
 use wattle_reports::park::{Audience, ParkDay};
 use wattle_reports::year::Year;
-use wattle_state::State as LedgerState;
+use wattle_state::ledger::Ledger;
 use wattle_words::language::within;
 
 /// The maximum age of the displayed data.
@@ -50,8 +51,10 @@ const AUCTIONS: u64 = 6;
 /// A recent view of the park.
 pub(super) struct ParkView {
     pub(super) park: park::Park,
-    /// The buildings with their tenants' names, which signed-in users always see.
+    /// The buildings with their tenants' names, which signed-in users see.
     named: Vec<park::Building>,
+    /// Today's prices with all of the market's, which they see too.
+    prices: DayPrices,
     unredacted: Option<UnredactedFlows>,
     english: OnceLock<Arc<str>>,
     chinese: OnceLock<Arc<str>>,
@@ -133,15 +136,8 @@ impl LiveCache {
             Some(known) => known,
             None => {
                 let shared = api.clone();
-                let made = api.ask(move |view| {
-                    let mut registry = registry_of(&shared, view);
-                    if hides_names(&shared, view) {
-                        registry.hide_names();
-                    }
-                    registry
-                });
-                let made = made.await?;
-                (Instant::now(), Arc::new(made))
+                let made = api.ask(move |view| shared_registry(&shared, view));
+                (Instant::now(), made.await?)
             }
         };
         let shown = Arc::new(build_view(api, &registry.1, self).await?);
@@ -162,12 +158,11 @@ async fn build_view(
     let find = move |view: &View| {
         let state = view.ledger().state();
         let status = status_of(&shared, view);
-        let day = day(state, view.now);
+        let day = day(view.ledger(), view.now);
         let cleared = view.index.cleared(day.first, day.first.plus(95));
         let seen = (
             flow::measured(state, view.now, published),
             flow::buildings(state, view.now, speed),
-            hides_names(&shared, view),
             state.runs.course().map(|course| course.month),
         );
         (status, day, cleared, seen)
@@ -176,7 +171,7 @@ async fn build_view(
         day.cleared = indexed(cleared.intervals())?;
         Ok((status, day, seen))
     });
-    let (mut status, prices, (measured, named, are_names_hidden, open)) = asked.await?;
+    let (mut status, prices, (measured, named, open)) = asked.await?;
     status.disk_free_bytes = crate::api::disk::free_bytes(api);
     let flow = measured.as_ref().and_then(|it| it.public(published));
     kept.today.is_published = api
@@ -194,48 +189,64 @@ async fn build_view(
     };
     let unredacted = unredacted.map(|it| it.with_publication(&kept.today));
     let mut buildings = named.clone();
-    if are_names_hidden {
-        buildings.iter_mut().for_each(|it| it.names.clear());
-    }
+    buildings.iter_mut().for_each(|it| it.names.clear());
+
+    let day = kept.today.day(Audience::Public);
+    let mut public_prices = prices.clone();
+    public_prices.cleared.retain(|it| {
+        let totals = day.intervals.get(&it.interval);
+        totals.is_some_and(|totals| totals.traded.is_some())
+    });
     let park = park::Park {
         flow,
         buildings,
-        auctions: Vec::new(),
-        prices,
+        prices: public_prices,
         registry: Arc::clone(registry),
         stale_since: api.handle.stale_since(),
         now: Timestamp(wall_ms()),
         seals: Vec::from_iter(status.sealed.as_ref().map(|it| (it.size, it.time_ms))),
-        day: kept.today.day(Audience::Public),
+        day,
         status,
     };
     Ok(ParkView {
         park,
         named,
+        prices,
         unredacted,
         english: OnceLock::new(),
         chinese: OnceLock::new(),
     })
 }
 
-/// The most common tariff, with which market prices are compared.
-fn usual_tariff(state: &LedgerState) -> Option<TariffId> {
-    let mut counts: Map<TariffId, usize> = Map::new();
+/// The most common tariff, with which market prices are compared. One that only one or two tenants
+/// pay is private, unless it is the park's own.
+fn usual_tariff(ledger: &Ledger) -> Option<TariffId> {
+    let state = ledger.state();
+    let mut payers: Map<TariffId, Set<ParticipantId>> = Map::new();
     for (_, point) in state.registry.points().iter() {
         let lease = state.registry.lease_of(point, state.clock().next_gate);
-        *counts.entry(lease.tariff).or_insert(0) += 1;
+        payers
+            .entry(lease.tariff)
+            .or_default()
+            .insert(point.participant);
     }
-    let most = counts.iter().max_by_key(|(_, count)| **count);
-    most.map(|(tariff, _)| *tariff)
+
+    let own = &ledger.genesis().body().tariffs;
+    let public = payers.iter().filter(|(tariff, payers)| {
+        payers.len() >= CONTRIBUTORS_MIN || own.iter().any(|(id, _)| id == *tariff)
+    });
+    public
+        .max_by_key(|(_, payers)| payers.len())
+        .map(|(tariff, _)| *tariff)
 }
 
 /// The local day, with the grid's prices.
-fn day(state: &LedgerState, now: Timestamp) -> DayPrices {
-    let registry = &state.registry;
+fn day(ledger: &Ledger, now: Timestamp) -> DayPrices {
+    let registry = &ledger.state().registry;
     let interval = DeliveryInterval::containing(now);
     let quarter = LocalQuarter::of(interval, registry.utc_offset_minutes()).quarter_of_day;
     let first = interval.minus(quarter.into());
-    let tariff = usual_tariff(state);
+    let tariff = usual_tariff(ledger);
     let price = |later: u64| registry.retail_at(tariff?, first.plus(later));
     DayPrices {
         grid: (0..DeliveryInterval::PER_DAY).map(price).collect(),
@@ -249,7 +260,7 @@ fn day(state: &LedgerState, now: Timestamp) -> DayPrices {
 /// The auctions whose gates close next.
 pub(super) fn auctions(view: &View) -> Vec<Auction> {
     let state = view.ledger().state();
-    let tariff = usual_tariff(state);
+    let tariff = usual_tariff(view.ledger());
     let next = state.clock().next_gate;
     let all = (0..AUCTIONS).map(|later| next.plus(later));
     let grid = |interval| -> Option<Price> { state.registry.retail_at(tariff?, interval) };
@@ -270,7 +281,7 @@ pub(super) async fn page(
     crate::panics::tests::trip("page");
     let shown = api.live.get_or_refresh(&api).await?;
     let audience = match asked.viewer {
-        Viewer::Tenant(_) => Audience::Tenants,
+        Viewer::Tenant(_) => Audience::Public,
         Viewer::Office => Audience::Office,
         Viewer::Visitor => {
             let address = format!("/live?lang={}", asked.language.code());
@@ -285,10 +296,13 @@ pub(super) async fn page(
     let current = month.0 / 12;
     let wanted = Fields::decode(query.unwrap_or_default().as_bytes()).parse("year");
     let wanted = wanted.filter(|it| (2000..current).contains(it));
-    let year = year::latest_energy(&api, wanted.unwrap_or(current), &shown.park.registry).await;
+    let registry = &shown.park.registry;
+    let year = year::latest_energy(&api, wanted.unwrap_or(current), registry, audience).await;
+    let year = year.filter(|it| audience == Audience::Office || !it.months.is_empty());
     Ok(render_page(&api, &asked, Part::Park, || {
         let mut overview = shown.overview(asked.viewer);
         (overview.buildings, overview.day) = (&shown.named, &day);
+        overview.prices = &shown.prices;
         overview.year = year.as_ref().and_then(Year::ratios);
         overview.months = year.as_ref();
         overview.page(None)

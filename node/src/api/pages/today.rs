@@ -17,14 +17,14 @@ use crate::event_loop::View;
 const NIGHT_INTERVALS: u64 = 6 * DeliveryInterval::PER_HOUR;
 
 /// An interval with its totals for each audience, and each point's building and flows.
-type IntervalSummary = (DeliveryInterval, [Totals; 3], Vec<(BuildingId, Flows)>);
+type IntervalSummary = (DeliveryInterval, [Totals; 2], Vec<(BuildingId, Flows)>);
 
 #[derive(Default)]
 pub(super) struct Today {
     first: DeliveryInterval,
     /// The first interval that has not been read.
     next: DeliveryInterval,
-    totals: Map<DeliveryInterval, [Totals; 3]>,
+    totals: Map<DeliveryInterval, [Totals; 2]>,
     /// The same intervals by building, which only some may see.
     pub(super) buildings: Map<BuildingId, Flows>,
     /// Flows that were published while readings were missing.

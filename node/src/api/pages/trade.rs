@@ -1,41 +1,34 @@
 //! The Trade page and its review pages. They only read; the browser signs and submits.
 
-use std::collections::BTreeMap;
-
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use wattle_client::api::EventState;
+use wattle_client::api::{EventState, SettledLine};
 use wattle_formats::browser::Permission;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
-use wattle_formats::registration::MarketMode;
+use wattle_formats::registration::{MarketMode, ParticipantId};
 use wattle_formats::supply::SupplyContract;
 use wattle_market::interval::{DeliveryInterval, IntervalRange};
-use wattle_market::point::PointId;
 use wattle_office::plan::order::output_period;
 use wattle_pages::frame::Part;
 use wattle_pages::ticket::{self, Outcome};
 use wattle_pages::trade::Market;
 use wattle_pages::trade::{self, Account, Fields};
 use wattle_reports::checks::order::CheckTime;
-use wattle_reports::checks::price::PoolHistory;
-use wattle_reports::contracts::awaited_buyers;
-use wattle_reports::contracts::comparison::{Comparison, Estimate};
 use wattle_reports::offers::{Buyer, Offer};
 use wattle_words::language::translated;
 
 use super::tenant::account::Account as TenantAccount;
 use super::tenant::{participant, points, points_and_prices};
 use super::{PageContext, render_page};
-use crate::api::Api;
 use crate::api::access::{AuthenticatedReader, Reader};
 use crate::api::event::{event_named, state_of};
 use crate::api::failure::Failure;
-use crate::api::market::{cleared, order_books_of};
+use crate::api::market::order_books_of;
 use crate::api::park::status_of;
 use crate::api::private::{balance_of, lapsed_of, orders_of, trades_of};
 use crate::api::profile::measured;
-use crate::api::registry::registry_of;
+use crate::api::{Api, outlook, registry};
 
 type Pairs = Query<Vec<(String, String)>>;
 
@@ -64,7 +57,7 @@ pub(super) async fn page(
     market.ahead = points_and_prices(&api, participant, next).await?.1;
     market.auctions = api.ask(super::live::auctions).await?;
     market.surplus = crate::api::surplus::recent(&api).await?;
-    market.estimates = estimates(&api, &account).await?;
+    market.estimates = outlook::estimates(&api, participant).await?.estimates;
     market.offer = best_offer(&api, &account).await?;
     Ok(render_page(&api, &asked, Part::Mine, || {
         trade::render(&account, &Fields(pairs), market)
@@ -84,8 +77,7 @@ async fn best_offer(api: &Api, account: &Account) -> Result<Option<Offer>, Failu
     }
 
     let week = IntervalRange::new(next.minus(DeliveryInterval::PER_WEEK), next.minus(1));
-    let tenant = TenantAccount::load(api, account.participant, None).await?;
-    let recent = tenant.lines(week).await?;
+    let recent = settled_lines(api, account.participant, week).await?;
     let offers = account.points.iter().filter_map(|known| {
         let buyer = Buyer::new(known, &account.orders, &recent).with_pool(&account.pool);
         buyer.best_offer(&periods, (&account.registry, &account.genesis))
@@ -93,33 +85,16 @@ async fn best_offer(api: &Api, account: &Account) -> Result<Option<Offer>, Failu
     Ok(offers.max_by_key(Offer::saving))
 }
 
-/// What each contract that awaits the tenant's acceptance would have changed for it.
-async fn estimates(
+/// A tenant's lines, with any late readings.
+pub(in crate::api) async fn settled_lines(
     api: &Api,
-    account: &Account,
-) -> Result<BTreeMap<(u64, PointId), Estimate>, Failure> {
-    let now = DeliveryInterval::containing(account.now.time);
-    let mut all = BTreeMap::new();
-    let is_own = |id: &PointId| account.points.iter().any(|it| it.point.id == *id);
-    let mut history = None;
-    for contract in &account.contracts {
-        let comparison = Comparison::new(&contract.offer, &account.registry, &account.genesis, now);
-        for buyer in awaited_buyers(contract, account.now.next_open).filter(is_own) {
-            if history.is_none() {
-                let period = comparison.past_period();
-                let tenant = TenantAccount::load(api, account.participant, None).await?;
-                history = Some((
-                    tenant.lines(period.into()).await?,
-                    cleared(api, period.into(), true).await?,
-                ));
-            }
-            let estimate = history
-                .as_ref()
-                .and_then(|(lines, market)| comparison.estimate(buyer, lines, &market.intervals));
-            all.extend(estimate.map(|it| ((contract.id, buyer), it)));
-        }
-    }
-    Ok(all)
+    tenant: ParticipantId,
+    period: IntervalRange,
+) -> Result<Vec<SettledLine>, Failure> {
+    TenantAccount::load(api, tenant, None)
+        .await?
+        .lines(period)
+        .await
 }
 
 /// `GET /participants/{participant}/trade/{form}`: the review of a form's input.
@@ -197,11 +172,8 @@ async fn account(
         .await?
         .summary()
         .await?;
-    let now = api
-        .ask(|view| DeliveryInterval::containing(view.now))
-        .await?;
-    let cleared = cleared(api, PoolHistory::period(now).into(), true).await?;
-    let pool = PoolHistory::new(&cleared.intervals);
+    let pool = outlook::pool_history(api).await?;
+    let registry = registry::of_tenant(api, participant).await?;
     let shared = api.clone();
     api.ask(move |view| {
         let state = view.ledger().state();
@@ -248,7 +220,7 @@ async fn account(
                 next_open: status_of(&shared, view).next_open(),
                 utc_offset_minutes: genesis.body().utc_offset_minutes,
             },
-            registry: registry_of(&shared, view),
+            registry,
             genesis,
         }
     })

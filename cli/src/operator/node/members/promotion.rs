@@ -70,7 +70,7 @@ fn promote(nodes: &[NodeId], is_desktop_leaving: bool, park: &Park<'_>) -> Resul
         return release_desktop(park);
     }
 
-    for line in super::lines(&park.client.registry()?) {
+    for line in super::lines(&park.client.park()?) {
         inform!("{line}");
     }
     Ok(())

@@ -55,8 +55,8 @@ pub(super) fn keep_keys(keys: &mut Vec<RegisteredKey>, registry: &Registry, whos
 
 pub(super) fn participants(registry: &Registry) -> Table {
     let mut points: Map<ParticipantId, u32> = Map::new();
-    for known in &registry.points {
-        *points.entry(known.point.participant).or_default() += 1;
+    for known in registry.holders(DeliveryInterval(0)) {
+        *points.entry(known.participant).or_default() += 1;
     }
     let mut table = Table::new(&[&tr!(">id"), &tr!("name"), &tr!(">points")]);
     for known in &registry.participants {
@@ -100,11 +100,13 @@ pub(super) fn points(registry: &Registry, gate: DeliveryInterval, offset: i16) -
     table
 }
 
-pub(super) fn meters(registry: &Registry, offset: i16) -> Table {
+pub(super) fn meters(registry: &Registry, gate: DeliveryInterval, offset: i16) -> Table {
     let names = Names::of(registry);
     let points = registry.points.iter().map(|known| &known.point);
     let holders: Map<PointId, ParticipantId> =
         points.map(|point| (point.id, point.participant)).collect();
+    let installed = registry.billing.iter().flat_map(|it| &it.meters);
+    let assigned = Map::from_iter(installed.filter_map(|it| Some((it.meter, it.point(gate)?))));
     let mut table = Table::new(&[
         &tr!(">meter"),
         &tr!(">point"),
@@ -114,10 +116,11 @@ pub(super) fn meters(registry: &Registry, offset: i16) -> Table {
         &tr!("from"),
     ]);
     for meter in &registry.meters {
-        let holder = holders.get(&meter.point);
+        let point = assigned.get(&meter.id).copied().unwrap_or(meter.point);
+        let holder = holders.get(&point);
         table.row(vec![
             meter.id.to_string(),
-            meter.point.0.to_string(),
+            point.0.to_string(),
             holder.map_or_else(String::new, |holder| names.text(*holder)),
             meter_name(meter.kind),
             power(meter.rated_w),
@@ -454,7 +457,7 @@ mod tests {
         for table in [
             participants(&park),
             points(&park, DeliveryInterval(0), 480),
-            meters(&park, 480),
+            meters(&park, DeliveryInterval(0), 480),
             keys(&all[..100], &park),
             pool(&park),
             tariffs(&park, DeliveryInterval(1_999_999), 480),

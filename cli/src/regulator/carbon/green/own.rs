@@ -50,9 +50,11 @@ pub(crate) fn run(
     let mut trace = GreenTrace::default();
     let mut at = period.0.max(park.genesis.body().first_interval);
     let mut log = None;
+    let mut has_totals = true;
     while at <= period.1.min(settled) {
         let month = poll_month(|| Ok(client.green(participant, at)?))?;
         log = Some(month.log);
+        has_totals &= month.park.is_some() || month.settled.is_none();
         add(&mut trace, &month);
         if month.awaited.is_some() {
             break;
@@ -67,7 +69,7 @@ pub(crate) fn run(
         )
     };
     let log = log.ok_or_else(nothing)?;
-    let registry = park.registry()?;
+    let registry = client.registry()?;
     let points = registry.points.iter().map(|known| &known.point);
     trace.owners = points.map(|point| (point.id, point.participant)).collect();
     let names = registry.participants.into_iter();
@@ -78,7 +80,10 @@ pub(crate) fn run(
         extent: extent_text(&log),
     };
     let report = Green::new(origin, park.genesis.body(), &trace, (None, None));
-    let report = report.ok_or_else(nothing)?;
+    let mut report = report.ok_or_else(nothing)?;
+    if !has_totals {
+        report.withhold_park();
+    }
 
     let days = accounts::daily_totals(&client, participant, trace.range.ok_or_else(nothing)?)?;
     let footprint = Footprint::of(&days.days.iter().sum());
@@ -109,7 +114,7 @@ fn add(trace: &mut GreenTrace, month: &GreenMonth) {
         return;
     }
     trace.estimated_lines += month.estimated_lines;
-    trace.park += month.park.into();
+    trace.park += month.park.unwrap_or_default().into();
     for of in &month.points {
         *trace.points.entry(of.point).or_default() += (*of).into();
     }

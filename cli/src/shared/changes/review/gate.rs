@@ -312,13 +312,13 @@ impl Park<'_> {
         confirmed.sign(key, self)
     }
 
-    /// Reviews, signs and sends one action as [`Gate::follow_up`] does, from public records alone.
+    /// Reviews, signs and sends one action as [`Gate::follow_up`] does, from the registry alone.
     pub(crate) fn submit_follow_up(
         &self,
         key: &SigningKey,
         action: Action,
     ) -> Result<RecordedEvent, Failure> {
-        let registry = self.client.registry()?;
+        let registry = self.private_client(key.clone()).registry()?;
         let output = &mut Output::new(false, io::sink());
         let confirmed =
             Gate::follow_up(self, &registry, None).confirm(Plan::of([action]), output)?;

@@ -190,11 +190,8 @@ fn open_items(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Vec<
                 % month.lapsed));
     }
     for contract in &overview.waiting_offers {
-        let plant = registry
-            .points
-            .iter()
-            .find(|it| it.point.id == contract.offer.plant);
-        let seller = plant.and_then(|it| park.office(registry).name(it.point.participant));
+        let plant = registry.holder(contract.offer.plant);
+        let seller = plant.and_then(|(holder, _)| park.office(registry).name(holder));
         lines.push(tr!(
             "Solar offer  from {0}: wattle contract accept {1}",
             printable(seller.unwrap_or_default()),
@@ -258,7 +255,11 @@ fn market(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Vec<Stri
         .zip(overview.expected_pool_price_source)
     {
         let price = shown::unit_price(price);
-        lines.push(tr!("Pool price   {0} expected ({1})", price, source.text()));
+        lines.push(tr!(
+            "Pool price   {0} expected ({1})",
+            price,
+            wattle_reports::checks::price::source_text([source]).unwrap_or_default()
+        ));
     }
     if price::spot_at(registry, next).is_some() {
         lines.push(tr!(

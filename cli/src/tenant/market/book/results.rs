@@ -2,8 +2,8 @@
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::ClientError;
 use wattle_client::api::{Prices, Status};
+use wattle_client::{Client, ClientError};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Price, WattHours};
 use wattle_words::shown;
@@ -27,7 +27,8 @@ pub(super) struct Outcome {
     market: Market,
     /// `None` if nothing was traded.
     price: Option<Price>,
-    volume: WattHours,
+    /// `None` for the pool, unless the key has an administrative role.
+    volume: Option<WattHours>,
 }
 
 /// How far a follower has come in each market.
@@ -56,7 +57,7 @@ impl Results {
     pub(super) fn next(
         &mut self,
         status: &Status,
-        park: &Park<'_>,
+        client: &Client,
     ) -> Result<Vec<Outcome>, ClientError> {
         let closed = status.next_gate.minus(1);
         let last = self.last.map_or(closed, |last| last.min(closed));
@@ -65,7 +66,7 @@ impl Results {
         }
         let prices = parts(
             (self.next_pool, last),
-            |from, to| park.client.prices(from, to),
+            |from, to| client.prices(from, to),
             |all: &mut Prices, more| all.intervals.extend(more.intervals),
         )?;
 
@@ -79,7 +80,7 @@ impl Results {
                     interval,
                     market: Market::Auction,
                     price: cleared.price,
-                    volume: cleared.volume,
+                    volume: Some(cleared.volume),
                 });
             }
             if cleared.settled {
@@ -99,12 +100,15 @@ impl Results {
 impl Outcome {
     pub(super) fn text(&self, park: &Park<'_>) -> String {
         let time = park.interval_text(self.interval);
-        let volume = shown::energy(self.volume);
+        let volume = shown::energy(self.volume.unwrap_or_default());
         match (self.market, self.price.map(shown::unit_price)) {
             (Market::Auction, Some(price)) => {
                 tr!("{0}: the orders traded {1} at {2}", time, volume, price)
             }
             (Market::Auction, None) => tr!("{}: no orders matched", time),
+            (Market::Pool, Some(price)) if self.volume.is_none() => {
+                tr!("{0}: the pool traded at {1}", time, price)
+            }
             (Market::Pool, Some(price)) => {
                 tr!("{0}: the pool traded {1} at {2}", time, volume, price)
             }

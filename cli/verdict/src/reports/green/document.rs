@@ -167,13 +167,16 @@ impl Green {
         document.notes([ZeroCarbonGap::core_limit_text()]);
     }
 
-    fn add_content(&self, document: &mut Document) {
-        for reason in self.contradictions.iter().chain(&self.withheld) {
-            document.push(Block::Banner(reason.clone(), false));
-        }
-        self.add_footprint(document);
-        self.add_gap(document);
+    fn add_indicators(&self, document: &mut Document) {
         document.heading(tr!("Park indicators"));
+        if self.figures.is_empty() {
+            document.text(tr!(
+                "Tenants get the park's totals only for closed months, and only if they reveal no \
+                 neighbor's meter."
+            ));
+            return;
+        }
+
         let share = match self.green_share.value() {
             Some(share) if !self.contradictions.is_empty() => {
                 tr!("{} (NOT credible)", shown::percent(share))
@@ -203,6 +206,15 @@ impl Green {
                 shown::kwh(export)
             )
         }));
+    }
+
+    fn add_content(&self, document: &mut Document) {
+        for reason in self.contradictions.iter().chain(&self.withheld) {
+            document.push(Block::Banner(reason.clone(), false));
+        }
+        self.add_footprint(document);
+        self.add_gap(document);
+        self.add_indicators(document);
         document.heading(tr!("Physically allocated green share"));
         let energies = [tr!("used, kWh"), tr!("green, kWh"), tr!("estimated, kWh")];
         let heads = energies.map(|head| format!(">{head}"));

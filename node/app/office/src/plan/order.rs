@@ -18,7 +18,7 @@ use wattle_market::settlement::supply::uncontracted;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::checks::order::{self, CheckTime, OrderRefusal};
-use wattle_reports::checks::price::{PoolHistory, PriceSource, grid_price, worst_case};
+use wattle_reports::checks::price::{PoolForecast, grid_price, source_text, worst_case};
 use wattle_reports::offers::is_same_time;
 use wattle_words::shown;
 
@@ -39,8 +39,6 @@ pub struct Trader<'a> {
     pub account: &'a dyn Fn() -> Option<AccountSummary>,
     /// A selling point's [`output_period`], and its holder's solar contracts.
     pub output: Option<(&'a [MeasuredInterval], &'a [SupplyContract])>,
-    /// The pool's recent prices.
-    pub pool: &'a PoolHistory,
     /// Its orders whose command ended in an error, and which count all the same.
     pub unconfirmed: &'a [FailedOrder],
 }
@@ -98,7 +96,11 @@ impl OrderRequest {
     ///
     /// # Errors
     /// If the pool's limits are asked for an unknown point.
-    pub fn items(&self, pool: &PoolHistory, park: Park<'_>) -> Result<Vec<OrderItem>, Rejection> {
+    pub fn items(
+        &self,
+        pool: &dyn PoolForecast,
+        park: Park<'_>,
+    ) -> Result<Vec<OrderItem>, Rejection> {
         let item = |(later, quantity): (u64, &WattHours)| {
             let interval = self.first.plus(later);
             let limit = match self.limit {
@@ -158,12 +160,13 @@ pub fn output_period(now: &CheckTime) -> Period {
 /// As [`OrderRequest::items`].
 pub fn submit(
     request: &OrderRequest,
+    pool: &dyn PoolForecast,
     trader: Trader<'_>,
     park: Park<'_>,
 ) -> Result<(Vec<OrderItem>, Plan), Rejection> {
-    let items = request.items(trader.pool, park)?;
+    let items = request.items(pool, park)?;
     let mut plan = check(&items, &[], trader, park);
-    let expected = pool_price_text(&items, trader.pool, park)
+    let expected = pool_price_text(&items, pool)
         .unwrap_or_else(|| tr!("none, because the grid is cheaper at that time"));
     plan.show(tr!("Expected pool price"), expected);
 
@@ -284,11 +287,11 @@ pub fn pool_limit(
     point: PointId,
     at: DeliveryInterval,
     side: Side,
-    pool: &PoolHistory,
+    pool: &dyn PoolForecast,
     park: Park<'_>,
 ) -> Option<Price> {
     let alternative = grid_alternative(point, at, side, park)?;
-    let expected = pool.expected(at, park.registry, park.genesis);
+    let expected = pool.expected(at);
     let expected = expected.map_or(alternative, |it| it.price);
     let bounds = park.registry.bounds;
     let expected = bounds.map_or(expected, |it| expected.max(it.floor).min(it.cap));
@@ -315,8 +318,8 @@ pub(super) fn grid_alternative(
 }
 
 /// The range of the pool prices that are expected in the orders' intervals, and its source.
-fn pool_price_text(items: &[OrderItem], pool: &PoolHistory, park: Park<'_>) -> Option<String> {
-    let expected = |it: &OrderItem| pool.expected(it.interval, park.registry, park.genesis);
+fn pool_price_text(items: &[OrderItem], pool: &dyn PoolForecast) -> Option<String> {
+    let expected = |it: &OrderItem| pool.expected(it.interval);
     let expected = Vec::from_iter(items.iter().filter_map(expected));
     let prices = || expected.iter().map(|it| it.price);
     let (lowest, highest) = prices().min().zip(prices().max())?;
@@ -330,7 +333,7 @@ fn pool_price_text(items: &[OrderItem], pool: &PoolHistory, park: Park<'_>) -> O
             shown::unit_price(highest)
         )
     };
-    let source = PriceSource::text_of_all(expected.iter().map(|it| it.source))?;
+    let source = source_text(expected.iter().map(|it| it.source))?;
     Some(tr!("{0} ({1})", range, source))
 }
 

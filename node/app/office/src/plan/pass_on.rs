@@ -330,7 +330,7 @@ fn billed_period(month: LocalMonth, park: Park<'_>) -> IntervalRange {
 fn backdated(action: Action, month: LocalMonth, park: Park<'_>) -> Action {
     dated(
         action,
-        &tr!("the utility bill for {}", month),
+        &wattle_reports::changes::utility_bill_reason(month),
         park.next_open(),
     )
 }

@@ -10,7 +10,7 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::settlement::PostingKind;
 use wattle_market::units::Price;
-use wattle_reports::checks::price::{PoolHistory, PriceSource, grid_price};
+use wattle_reports::checks::price::{PoolForecast, grid_price, source_text};
 use wattle_reports::trading::with_uplift;
 use wattle_words::shown;
 
@@ -26,7 +26,6 @@ const DAYTIME: std::ops::Range<u8> = 8..16;
 pub struct Participation {
     point: RegisteredPoint,
     schedule: Vec<ScheduleEntry>,
-    pool: PoolHistory,
 }
 
 impl Participation {
@@ -35,14 +34,7 @@ impl Participation {
         Participation {
             point: point.clone(),
             schedule: schedule.to_vec(),
-            pool: PoolHistory::default(),
         }
-    }
-
-    /// Adds the pool's recent prices. Without them, its prices are estimated from ratings.
-    #[must_use]
-    pub fn with_pool(self, pool: PoolHistory) -> Participation {
-        Participation { pool, ..self }
     }
 
     /// Whether the settings after these actions exclude any trade.
@@ -58,17 +50,28 @@ impl Participation {
 
     /// Plans new settings. The preview has the trades that they exclude in the coming week, and
     /// those of `last_week` that they would have excluded.
-    pub fn change(&self, actions: &[Action], last_week: &[SettledLine], park: Park<'_>) -> Plan {
+    pub fn change(
+        &self,
+        actions: &[Action],
+        last_week: &[SettledLine],
+        pool: &dyn PoolForecast,
+        park: Park<'_>,
+    ) -> Plan {
         let new = self.after(actions);
         let mut plan = Plan::of(actions.iter().cloned());
         let can_sell = self.point.point.generation_w > 0;
         let mut points = park.registry.points.iter().map(|row| &row.point);
-        let can_buy = points.any(|it| it.id != self.point.point.id && it.generation_w > 0);
+        let can_buy = points.any(|it| it.id != self.point.point.id && it.generation_w > 0)
+            || park
+                .registry
+                .neighborhood
+                .as_ref()
+                .is_some_and(|it| it.has_plant);
         for (side, is_possible, label) in [
             (Side::Buy, can_buy, tr!("Purchases forgone")),
             (Side::Sell, can_sell, tr!("Sales forgone")),
         ] {
-            if is_possible && let Some(text) = self.expected_loss(&new, side, park) {
+            if is_possible && let Some(text) = self.expected_loss(&new, side, pool, park) {
                 plan.show(label, text);
             }
         }
@@ -127,7 +130,13 @@ impl Participation {
             }
     }
 
-    fn expected_loss(&self, new: &Participation, side: Side, park: Park<'_>) -> Option<String> {
+    fn expected_loss(
+        &self,
+        new: &Participation,
+        side: Side,
+        pool: &dyn PoolForecast,
+        park: Park<'_>,
+    ) -> Option<String> {
         let first = park.next_open().max(self.point.point.from);
         let hours = (0..7 * 24).map(|hour| first.plus(hour * DeliveryInterval::PER_HOUR));
         let is_daytime = |at: &DeliveryInterval| {
@@ -135,7 +144,7 @@ impl Participation {
         };
 
         let lost_margin = |at| {
-            let expected = self.pool.expected(at, park.registry, park.genesis)?;
+            let expected = pool.expected(at)?;
             let price = expected.price;
             let grid = grid_alternative(self.point.point.id, at, side, park)?;
             let margin = match side {
@@ -169,7 +178,7 @@ impl Participation {
             margins.len(),
             7 * DAYTIME.len()
         );
-        Some(tr!("{0} ({1})", loss, PriceSource::text_of_all(sources)?))
+        Some(tr!("{0} ({1})", loss, source_text(sources)?))
     }
 
     /// The loss uplift that a purchase within the park avoids.

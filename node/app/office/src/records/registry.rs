@@ -62,6 +62,7 @@ pub fn registry_of<'a>(
         billing: billing(state),
         park: ledger.genesis().park(),
         display_name: None,
+        neighborhood: None,
         participants: registry
             .participants()
             .iter()

@@ -48,6 +48,7 @@ pub fn status_of(state: &State, only: Option<ParticipantId>, log: Extent) -> Bil
             .months
             .grid()
             .lines()
+            .filter(|_| only.is_none())
             .map(|(month, lines)| (*month, *lines))
             .collect(),
         pending_notes: notes

@@ -158,12 +158,16 @@ fn offer_beside(time: &str, unconfirmed: &[FailedOrder]) -> Reviewed {
         funds: None,
         account: &|| None,
         output: Some((&[], &[])),
-        pool: &Default::default(),
         unconfirmed,
     };
 
     let desk = office.desk();
-    desk.review(order::submit(&request, trader, desk.park()).unwrap().1)
+    let pool = wattle_client::api::Outlook::default();
+    desk.review(
+        order::submit(&request, &pool, trader, desk.park())
+            .unwrap()
+            .1,
+    )
 }
 
 #[test]

@@ -1,23 +1,21 @@
 //! Typed values that are entered again, and correct ones that must raise no question.
 
-use wattle_client::api::Registry;
 use wattle_defaults::days;
 use wattle_defaults::park::{MONTH_TERMS, TARIFF};
 use wattle_formats::edition::{EDITIONS, REGISTER_RULES};
 use wattle_formats::event::Action;
-use wattle_formats::metering::{Amendment, IntervalEnergy, MeterValues};
+use wattle_formats::metering::{IntervalEnergy, MeterValues};
 use wattle_formats::record::Record;
 use wattle_formats::registration::MeterId;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
-use wattle_office::Park;
 use wattle_office::plan::prices::{Prices, name_bands};
-use wattle_office::plan::{DoubtCode, Plan, demand};
-use wattle_office::review::{Reviewed, review};
+use wattle_office::plan::{DoubtCode, demand};
+use wattle_office::review::Reviewed;
 use wattle_office::values::band_name;
 use wattle_words::document::Report as _;
 
-use super::office::{MILL, Office, SHOP, at, month, uniform, uploaded};
+use super::office::{MILL, Office, SHOP, at, month, uploaded};
 
 const THREE_BANDS: &str = r#"[[days]]
 prices = { "00:00" = "0.38", "08:00" = "0.68", "16:00" = "1.08", "22:00" = "0.68" }"#;
@@ -300,48 +298,4 @@ fn sub_meter_energy_is_deducted_from_the_same_time_of_use_band_of_its_parent() {
     );
     // (3,600 − 1,800) × 1.08 + (6,000 − 600) × 0.68 + (4,800 − 100) × 0.38
     assert_eq!(office.desk().billed(MILL, "2026-11"), "7,402.00");
-}
-
-#[test]
-fn meter_amendment_is_rejected_if_the_registry_hides_the_asset_number() {
-    park(EDITIONS.newest(), "").at_counter(|park, records| {
-        let mut hidden = park.registry.clone();
-        hidden.hide_names();
-        let is_accepted = |registry: &Registry| {
-            let meter = &registry.billing.as_ref().unwrap().meters[0];
-            let amendment = Amendment {
-                meter: meter.meter,
-                from: park.now,
-                ratio: meter.ratio(park.now),
-                rated_w: meter.rated_w,
-                setup: meter.setup(park.now),
-                reason: "hours".to_owned(),
-            };
-            let plan = Plan::of([Action::AmendMeter(Box::new(amendment))]);
-            review(plan, Park { registry, ..park }, records).is_ok()
-        };
-        assert_eq!([park.registry, &hidden].map(is_accepted), [true, false]);
-    });
-}
-
-#[test]
-fn two_way_meters_estimates_sum_to_its_latest_import_and_export_readings() {
-    let rows = "participant,building,connection,generation,metering,meter,asset,register (kWh),\
-        mode,profile
-mill,1,500kW,200kW,connection,import,IN,0,periodic,flat
-mill,1,500kW,200kW,connection,export,OUT,0,periodic,daylight
-";
-    let from = at("2026-11-01");
-    let mut office = Office::empty(from, EDITIONS.newest());
-    office.submit(uniform("0.80").action(from));
-    office.import_list(rows, "from=2026-11-01");
-    office.advance("2026-11-09T09:00");
-    read(
-        &mut office,
-        "资产编号,抄表时间,总示数(kWh)\nIN,2026-11-06 00:00,1500\nOUT,2026-11-06 00:00,600\n",
-    );
-    let draft = office.oldest_draft().0;
-    let before = &draft.net_import[..5 * 96];
-    let sum = |sign: i64| before.iter().map(|it| (sign * it.0).max(0)).sum::<i64>();
-    assert_eq!([sum(1), sum(-1)], [1_500_000, 600_000]);
 }

@@ -6,7 +6,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::WattHours;
 use wattle_reports::daily::Measure;
 use wattle_reports::park::flows::ParkTotals;
-use wattle_reports::park::{Audience, ParkDay, Sum, Totals};
+use wattle_reports::park::{ParkDay, Sum, Totals};
 use wattle_reports::usage::month_name;
 use wattle_reports::year::Year;
 use wattle_words::{moment, shown};
@@ -108,9 +108,6 @@ pub(super) fn figures(day: &ParkDay, has_market: bool) -> Markup {
         @if sums.iter().any(|sum| sum.is_partial) {
             p.soft.disclosure {
                 (tr!("Some totals are withheld because they would reveal a tenant's meter."))
-                @if day.audience == Audience::Public {
-                    " " a href="/mine" { (tr!("Sign in to see more")) }
-                }
             }
         }
     }
@@ -131,7 +128,7 @@ pub(super) fn chart(day: &ParkDay, offset: i16) -> Markup {
         .with(Series::line(
             "sold",
             tr!("Local trades"),
-            values(|it| Some(it.market + it.contracts?)),
+            values(|it| it.traded),
         ))
         .with(Series::line("use", tr!("Load"), values(|it| it.load)));
     html! { section {

@@ -138,15 +138,15 @@ fn title(period: Option<FlowPeriod>, offset: i16) -> (String, String) {
     }
 }
 
-/// The label and energy of the latest settled trading, which is public even when the live figure
-/// would reveal a meter.
+/// The label and energy of the latest settled trading, which can be public when the live figure
+/// is not.
 fn last_traded(overview: &Overview<'_>) -> Option<(String, WattHours)> {
     let FlowPeriod::Live(now) = overview.flows.as_ref()?.period else {
         return None;
     };
     let (at, totals) = overview.day.intervals.iter().next_back()?;
     let time = moment::day_and_time(*at, overview.park.status.utc_offset_minutes).1;
-    let energy = WattHours(totals.market + totals.contracts?);
+    let energy = WattHours(totals.traded?);
     (now < at.plus(SETTLED_AGE_MAX)).then(|| (tr!("Sold to neighbors at {}", time), energy))
 }
 

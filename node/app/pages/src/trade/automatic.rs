@@ -160,9 +160,12 @@ fn plan(
     pool: &PoolHistory,
     actions: &[Action],
 ) -> Plan {
-    Participation::new(known, schedule(account, known.point.id))
-        .with_pool(pool.clone())
-        .change(actions, &[], account.park())
+    Participation::new(known, schedule(account, known.point.id)).change(
+        actions,
+        &[],
+        pool,
+        account.park(),
+    )
 }
 
 /// One line for each kind of trade that a plan forgoes.

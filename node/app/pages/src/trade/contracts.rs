@@ -1,10 +1,8 @@
 //! Solar contracts: viewing, proposing, accepting and ending them.
 
-use std::collections::BTreeMap;
-
 use maud::{Markup, html};
 use tr::tr;
-use wattle_client::api::RegisteredPoint;
+use wattle_client::api::{ContractEstimate, RegisteredPoint};
 use wattle_formats::limits::BROWSER_NOTICE_DAYS_MAX;
 use wattle_formats::supply::{SupplyContract, SupplyOffer, SupplyShare};
 use wattle_market::interval::DeliveryInterval;
@@ -15,7 +13,7 @@ use wattle_reports::checks::participant::ParticipantLabel;
 use wattle_reports::checks::price::PoolHistory;
 use wattle_reports::contracts;
 use wattle_reports::contracts::awaited_buyers;
-use wattle_reports::contracts::comparison::{Comparison, Estimate};
+use wattle_reports::contracts::comparison::Comparison;
 use wattle_reports::labels::shown_name;
 use wattle_words::amount;
 use wattle_words::document::Block;
@@ -33,14 +31,19 @@ const DAY: u64 = DeliveryInterval::PER_DAY;
 pub(super) fn card(
     account: &Account,
     point: &RegisteredPoint,
-    estimates: &BTreeMap<(u64, PointId), Estimate>,
+    estimates: &[ContractEstimate],
     pool: &PoolHistory,
 ) -> Markup {
     let id = point.point.id;
+    let estimate = |contract| {
+        estimates
+            .iter()
+            .find(|it| (it.contract, it.buyer) == (contract, id))
+    };
     let own: Vec<_> = account
         .contracts
         .iter()
-        .filter_map(|it| contract(account, it, id, estimates.get(&(it.id, id)).copied(), pool))
+        .filter_map(|it| contract(account, it, id, estimate(it.id), pool))
         .collect();
     html! { @if account.registry.billing.is_some() { section id="contracts" {
         h2 { (tr!("Solar contracts")) }
@@ -110,7 +113,7 @@ fn contract(
     account: &Account,
     contract: &SupplyContract,
     point: PointId,
-    estimate: Option<Estimate>,
+    estimate: Option<&ContractEstimate>,
     pool: &PoolHistory,
 ) -> Option<Markup> {
     let offer = &contract.offer;
@@ -184,7 +187,7 @@ fn comparison(
     account: &Account,
     offer: &SupplyOffer,
     buyer: Option<PointId>,
-    estimate: Option<Estimate>,
+    estimate: Option<&ContractEstimate>,
     pool: &PoolHistory,
 ) -> Markup {
     let comparison = Comparison::new(
@@ -192,22 +195,19 @@ fn comparison(
         &account.registry,
         &account.genesis,
         account.park().now,
+        pool,
     );
-    let document = comparison.with_pool(pool).document(buyer, estimate);
+    let document = comparison.document(buyer, estimate);
     html! { div.comparison { p { b { (document.title) } } (document.body()) } }
 }
 
 fn inputs(account: &Account, plant: PointId) -> Markup {
     let first = earliest(account);
     let date = |days| day_and_time(first.plus(days * DAY), account.offset()).0;
-    let is_eligible =
-        |it: &&RegisteredPoint| it.point.id != plant && it.until.is_none_or(|until| first < until);
-    let buyers = account
-        .registry
-        .points
-        .iter()
-        .filter(is_eligible)
-        .map(|it| it.point.id);
+    let buyers = account.registry.holders(first).into_iter();
+    let buyers = buyers
+        .filter(|it| it.id != plant && it.until.is_none_or(|until| first < until))
+        .map(|it| it.id);
     let pricing = [
         ("share", tr!("Share of grid price")),
         ("fixed", tr!("Fixed price")),
@@ -265,12 +265,7 @@ fn earliest(account: &Account) -> DeliveryInterval {
 }
 
 fn owner(account: &Account, point: PointId) -> String {
-    let known = account
-        .registry
-        .points
-        .iter()
-        .find(|it| it.point.id == point);
-    let name =
-        known.and_then(|it| ParticipantLabel::of(&account.registry, it.point.participant).name);
+    let known = account.registry.holder(point);
+    let name = known.and_then(|(holder, _)| ParticipantLabel::of(&account.registry, holder).name);
     shown_name(&name.unwrap_or_default())
 }

@@ -14,7 +14,7 @@ use wattle_market::units::{Money, WattHours};
 use wattle_office::plan::order::{Execution, Limit, OrderRequest, submit};
 use wattle_office::plan::{Plan, Refusal};
 use wattle_reports::checks::order;
-use wattle_reports::checks::price::PoolHistory;
+use wattle_reports::checks::price::{PoolForecast as _, PoolHistory, source_text};
 use wattle_reports::offers::{Offer, period_text};
 use wattle_reports::price_basis::PriceBasis;
 use wattle_reports::quote::Quote;
@@ -51,7 +51,7 @@ pub(super) fn card(
             wheeling
         )
     });
-    let expected = pool.expected(first, &account.registry, &account.genesis);
+    let expected = pool.expected(first);
     let advice = expected.map(|forecast| {
         tr!(
             "Without an order, the pool is expected to trade at {}. An order gives you a firm \
@@ -59,7 +59,7 @@ pub(super) fn card(
             tr!(
                 "{0} ({1})",
                 shown::price(forecast.price),
-                forecast.source.text()
+                source_text([forecast.source]).unwrap_or_default()
             )
         )
     });
@@ -156,7 +156,7 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
         execution: Execution::default(),
     };
     let (items, plan) = account
-        .with_trader(|trader| submit(&request, trader, account.park()))
+        .with_trader(|trader| submit(&request, &account.pool, trader, account.park()))
         .map_err(|rule| refusal_text(&rule.into()))?;
     let then = account.address(point, "&done=placed#orders");
     let content = match checked(account, &items, plan, tr!("Place order"), &then) {

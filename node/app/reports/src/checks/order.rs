@@ -106,7 +106,7 @@ fn own_point(
     } else {
         tr!("use one of your points: {}", own.join(", "))
     };
-    Err(match found {
+    Err(match registry.holder(id) {
         Some(_) => refused(
             Rejection::NotYourPoint,
             tr!("point {} belongs to another participant", id.0),

@@ -12,8 +12,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price};
 
-pub use forecast::{ExpectedPrice, PoolHistory, PriceSource};
-pub use ratings::{pool_buyers_watts, stored_energy_forecast};
+pub use forecast::{PoolForecast, PoolHistory, source_text};
+pub use ratings::pool_buyers_watts;
 
 /// A point's retail price in an interval.
 pub fn grid_price(

@@ -8,7 +8,7 @@ use wattle_formats::derived::Backdated;
 use wattle_formats::metering::{MeteringChange, MeteringCorrection};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 
-use crate::changes::{is_sheet_reason, is_tariff};
+use crate::changes::{is_sheet_reason, is_utility_bill_reason};
 
 /// Whether an entry only moved a reading to the end of its month, or set a tariff's new hours.
 fn is_derived(correction: &MeteringCorrection, registry: &Registry) -> bool {
@@ -83,11 +83,11 @@ pub(super) fn replaces_terms(
     }
     // So is the park's first tariff, if it was entered before the tenant moved in.
     let mut earlier = all.backdated.iter().filter(|other| other.event < own.event);
-    let is_first_tariff = is_tariff(own) && !earlier.any(is_tariff);
+    let is_first_tariff = own.is_of_tariff() && !earlier.any(Backdated::is_of_tariff);
     if is_first_tariff && points.clone().all(|row| row.point.from > own.last) {
         return false;
     }
-    if is_set_by_utility_bill(own, month, all, registry) {
+    if is_set_by_utility_bill(own, month, all) {
         return false;
     }
 
@@ -136,35 +136,16 @@ pub(super) fn replaces_terms(
 
 /// Whether an entry is the last to set something that follows from its month's utility bill. Any
 /// earlier one for that month was replaced, and is mentioned.
-fn is_set_by_utility_bill(
-    own: &Backdated,
-    month: LocalMonth,
-    all: &Invoices,
-    registry: &Registry,
-) -> bool {
-    let earlier = registry
-        .utility_lines()
-        .iter()
-        .filter(|it| it.month <= month);
-    let mut latest = earlier.rev().take(2).peekable();
-    if latest.peek().is_none_or(|lines| lines.month != month) {
-        return false;
-    }
-
+fn is_set_by_utility_bill(own: &Backdated, month: LocalMonth, all: &Invoices) -> bool {
     let is_same_item = |other: &Backdated| {
         other.first == own.first
-            && (other.action == own.action || is_tariff(other) && is_tariff(own))
+            && (other.action == own.action || other.is_of_tariff() && own.is_of_tariff())
     };
     let is_last = !all
         .backdated
         .iter()
         .any(|it| it.event > own.event && is_same_item(it));
-    is_last
-        && match own.action.as_str() {
-            "set_capacity" | "set_grid_terms" => true,
-            // The month after the last one at the utility's prices returns to the park's own.
-            _ => is_tariff(own) && latest.any(|lines| lines.surcharge.is_some()),
-        }
+    is_last && is_utility_bill_reason(&own.reason, month)
 }
 
 pub(super) fn has(invoice: &Invoice, is_wanted: impl Fn(LineKind) -> bool) -> bool {

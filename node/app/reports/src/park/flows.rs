@@ -198,7 +198,7 @@ impl ParkTotals {
             battery: sum(super::Totals::battery),
             grid: sum(|it| it.grid),
             used: sum(|it| it.load),
-            shared: sum(|it| Some(it.market + it.contracts?)),
+            shared: sum(|it| it.traded),
             ..ParkTotals::default()
         }
     }

@@ -15,6 +15,7 @@ use crate::api::access::Reader;
 use crate::api::pages::{asked::PageContext, render_page};
 use crate::api::registry::registry_of;
 use crate::api::{Api, alerts, year};
+use wattle_reports::park::Audience;
 
 pub(super) async fn page(
     State(api): State<Api>,
@@ -46,6 +47,7 @@ pub(super) async fn page(
         &api,
         wanted.ok_or_else(not_found)?,
         &registry,
+        Audience::Office,
         year::OWN_PAGE_WAIT,
     )
     .await?

@@ -21,7 +21,7 @@ use crate::api::draft::{OwnDraft, is_latest, own_draft};
 use crate::api::failure::Failure;
 use crate::api::months::invoices_of;
 use crate::api::private::balance_of;
-use crate::api::registry::registry_of;
+use crate::api::registry;
 use crate::api::usage::Source;
 
 pub(in crate::api::pages) struct Account {
@@ -46,19 +46,14 @@ impl Account {
         id: ParticipantId,
         period: Option<Period>,
     ) -> Result<Account, Failure> {
-        let node = api.clone();
+        let registry = registry::of_tenant(api, id).await?;
         let offset = api.genesis.body().utc_offset_minutes;
         let asked = api.ask(move |view| {
             let state = view.ledger().state();
             let open = state.runs.course().map(|course| course.month);
-            (
-                registry_of(&node, view),
-                state.clock().time,
-                state.clock().next_settlement,
-                open,
-            )
+            (state.clock().time, state.clock().next_settlement, open)
         });
-        let (registry, time, unsettled, open) = asked.await?;
+        let (time, unsettled, open) = asked.await?;
         let own = if period.is_none_or(|period| open <= Some(period.last)) {
             own_draft(api, id).await?
         } else {

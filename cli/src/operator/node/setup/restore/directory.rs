@@ -27,7 +27,7 @@ use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::messages;
 
 /// The settings of the old `node.toml` that need no other file, and so can be kept.
-const KEPT_SETTINGS: [&str; 4] = ["clock", "hide_names", "public_url", "raft"];
+const KEPT_SETTINGS: [&str; 3] = ["clock", "public_url", "raft"];
 /// Those that name files which no backup has.
 const LOST_SETTINGS: [&str; 5] = ["event_key", "follow", "public_tls", "webhooks", "witness"];
 /// Collects the files of another park, and then gets a number.

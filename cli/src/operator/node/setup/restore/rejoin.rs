@@ -52,7 +52,7 @@ impl Restore<'_> {
         let network_key = park.private_client(registrar.clone()).network_key()?;
         let network_key = format!("{}\n", hex::encode(&network_key));
 
-        let nodes = park.client.registry()?.nodes;
+        let nodes = park.client.park()?.nodes;
         let progress = self.progress(&park.genesis, nodes.iter().map(|node| node.id))?;
         if progress.address.host.is_none() {
             let what = tr!("the park's other nodes could not reach this computer");
@@ -104,7 +104,7 @@ impl Restore<'_> {
     ) -> Result<Vec<NodeId>, Failure> {
         let staged = staged_node(&self.office.join(STAGING));
         let mut lost = Vec::new();
-        for node in park.client.registry()?.nodes {
+        for node in park.client.park()?.nodes {
             let is_staged = staged
                 .as_ref()
                 .is_some_and(|it| it.node.record() == node.record());

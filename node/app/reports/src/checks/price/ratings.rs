@@ -9,11 +9,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use wattle_client::api::{RegisteredPoint, Registry};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::record::HandReadPool;
-use wattle_formats::registration::TariffId;
+use wattle_formats::registration::{Point, TariffId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::units::Price;
+
+use crate::park::disclosure::publishable;
 
 /// The price of an interval's solar energy. There is none if no retail price leaves room for a
 /// trade.
@@ -31,7 +33,7 @@ pub(super) fn solar_price(
 }
 
 /// The pool price of a battery's energy while no solar power is on offer, judging by ratings.
-pub fn stored_energy_forecast(
+pub(super) fn stored_energy_forecast(
     watts: u32,
     interval: DeliveryInterval,
     (registry, genesis): (&Registry, &Genesis),
@@ -41,12 +43,19 @@ pub fn stored_energy_forecast(
     auction_of_ratings(&supply, interval, (registry, genesis))
 }
 
-/// The sum of the connection ratings of the other points that are in the pool, in watts.
-pub fn pool_buyers_watts(seller: PointId, interval: DeliveryInterval, registry: &Registry) -> u32 {
-    let buyers =
-        active_points(interval, registry).filter(|it| it.enrolled && it.point.id != seller);
-    let ratings = buyers.map(|it| registry.lease(&it.point, interval).connection_w);
-    ratings.fold(0, u32::saturating_add)
+/// The sum of the connection ratings of the other points that are in the pool, in watts. `None` if
+/// it would reveal a neighbor's.
+pub fn pool_buyers_watts(seller: &Point, at: DeliveryInterval, registry: &Registry) -> Option<u32> {
+    let mut ratings = BTreeMap::<_, [i64; 1]>::new();
+    for row in active_points(at, registry).filter(|it| it.enrolled && it.point.id != seller.id) {
+        let watts = registry.lease(&row.point, at).connection_w;
+        ratings.entry(row.point.participant).or_default()[0] += i64::from(watts);
+    }
+
+    let total: i64 = ratings.values().map(|it| it[0]).sum();
+    ratings.remove(&seller.participant);
+    let [is_public] = publishable(&Vec::from_iter(ratings.into_values()));
+    is_public.then(|| u32::try_from(total).unwrap_or(u32::MAX))
 }
 
 fn active_points(
