@@ -351,7 +351,7 @@ test("next month's prices are set from the checklist", async () => {
   await page.fill("[name^=price]", "1.6789");
   await submit(page, REVIEW);
   await submit(page, SAVE);
-  const { tariffs } = await (await fetch(`${url}/v1/registry`)).json();
+  const { tariffs } = await (await fetch(`${url}/v1/park`)).json();
   const next = tariffs.find((it) => it.from * 900_000 === Date.parse("2027-02-01T00:00+08:00"));
   assert.equal(Math.max(...next.by_calendar.days.flat().map((it) => it.price)), 1_678_900);
   await visit("?lang=zh-CN");

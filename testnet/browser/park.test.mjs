@@ -7,7 +7,7 @@ import { check, open, url, wattle } from "./browser.mjs";
 test("the park page refreshes, and turns public when the session ends", async () => {
   const page = await open();
   await page.clock.install();
-  await page.goto(wattle("canteen", "open", "--print"));
+  await page.goto(wattle("registrar", "open", "--print"));
   await page.goto(`${url}/`);
   await check(page, "park-signed-in");
 

@@ -165,9 +165,8 @@ fn battery_plan_uses_late_readings_the_monthly_peak_and_the_parks_demand_price()
         .enumerate()
         .filter(|(_, meter)| meter.point.0 == POINT)
     {
-        let client = wattle_client::Client::new(&[park.park.nodes()[0].url().to_owned()]).unwrap();
         let key = format!("meter-{place}.pem");
-        let known = client.registry().unwrap().meters.remove(place);
+        let known = park.registry().meters.remove(place);
         keyfile::write(&path(&key), &park.keyring.seed(&Signer::Meter(place)), None).unwrap();
         let mut text = "time,kWh\n".to_owned();
         for at in 0..96 {

@@ -33,7 +33,7 @@ impl Office {
             keyfile::write(&small.folder.path().join(name), &seed, None).unwrap();
         }
         let client = Client::new(&[small.park.nodes()[0].url().to_owned()]).unwrap();
-        let prices = client.registry().unwrap().price_range();
+        let prices = small.registry().price_range();
         let now = small.park.now();
         let office = Office(small, client);
         let terms = browser::registrar(prices, now);
@@ -56,7 +56,7 @@ impl Office {
         terms: BrowserTerms,
     ) {
         let [signer, new] = [signer, seed].map(|seed| SigningKey::from_seed(&seed));
-        let park = self.1.registry().unwrap().park;
+        let park = self.0.registry().park;
         let key = new.public();
         let proof = new.sign(&browser_key_message(&park, &key, participant));
         let body = EventBody {
@@ -159,7 +159,7 @@ fn keys_invited_by_a_revoked_office_browser_can_be_revoked_later() {
 #[test]
 fn meter_identifier_can_be_set_ended_and_corrected() {
     let office = Office::started();
-    let from = office.1.registry().unwrap().meters[0].from.0;
+    let from = office.0.registry().meters[0].from.0;
     for change in [
         "set --asset A7",
         &format!("end --from #{}", from + 9),

@@ -67,7 +67,7 @@ fn a_file_of_readings_is_recorded_once_despite_retries_and_outages() {
 /// The billing rules take interval energy directly, and earlier rules add it up into registers.
 fn record_once(park: SmallPark, has_billing: bool) {
     let client = client(&park.park.urls_from(park.profile.points[0].building)).unwrap();
-    let meters: Vec<Meter> = client.registry().unwrap().meters[..3].to_vec();
+    let meters: Vec<Meter> = park.registry().meters[..3].to_vec();
     let home = park.folder.path().join("home");
     fs::create_dir_all(&home).unwrap();
     for (place, meter) in meters.iter().enumerate() {
@@ -171,8 +171,7 @@ fn file_multiplier_must_match_the_meter_ratio_and_the_watcher_uses_a_saved_profi
 
 /// `advance` is how far imported energy moves the register under the park's rules.
 fn check_multiplier(park: SmallPark, advance: i64) {
-    let client = client(&park.park.urls_from(park.profile.points[0].building)).unwrap();
-    let meter = client.registry().unwrap().meters[0].clone();
+    let meter = park.registry().meters[0].clone();
     let path = |name: &str| park.folder.path().join(name).to_str().unwrap().to_owned();
     fs::create_dir_all(path("home")).unwrap();
     fs::create_dir_all(path("in")).unwrap();

@@ -34,7 +34,7 @@ fn manual_reading_is_recorded_once_and_a_conflicting_one_is_rejected() {
         keyfile::write(&path, &park.keyring.seed(&signer), None).unwrap();
     }
     let client = client(&park.park.urls_from(park.profile.points[0].building)).unwrap();
-    let meter: Meter = client.registry().unwrap().meters[0].clone();
+    let meter: Meter = park.registry().meters[0].clone();
     let until = |what: &str, is_so: &dyn Fn() -> bool| {
         wait_for(what, PATIENCE, || Ok(is_so().then_some(()))).unwrap();
     };

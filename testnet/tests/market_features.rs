@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::process::{Command, Output};
 
 use serde_json::Value;
-use wattle_client::{Client, keyfile};
+use wattle_client::keyfile;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
 use wattle_testnet::keyring::Signer;
@@ -377,8 +377,14 @@ fn month_rules(fixture: &Fixture) {
     let add = format!("registrar boundary add --kind import --rated 2MW --meter-key {key}");
     registrar(&add);
     fixture.refused("registrar.pem", &add, "key_taken");
-    let known = Client::new(&[fixture.park.nodes()[0].url().to_owned()]).unwrap();
-    let known = known.registry().unwrap();
+    let reader = keyfile::read(&fixture.folder.path().join("registrar.pem"), None).unwrap();
+    let urls = [fixture.park.nodes()[0].url().to_owned()];
+    let known = fixture
+        .park
+        .client_as(reader, &urls)
+        .unwrap()
+        .registry()
+        .unwrap();
     assert_eq!(known.boundary[0].key.to_string(), key);
     assert_eq!(known.month_terms[0].terms.prices.vat_basis_points, 1_300);
     assert!(known.month_close_from >= Some(known.month_terms[0].from));

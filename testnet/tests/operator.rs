@@ -131,19 +131,25 @@ fn lists_fit_a_terminal(small: &SmallPark) {
         ("tariffs", "0.173107"),
         ("pool", "rolling-mill"),
     ] {
-        let (told, _) = assert_exit(&small.run("none", &format!("park list {what}")), 0);
+        let (told, _) = assert_exit(&small.run("registrar.pem", &format!("park list {what}")), 0);
         assert!(told.contains(word), "{what}: {told}");
         if ["tariffs", "pool"].contains(&what) {
             wording::check(&told.lines().take(2).collect::<Vec<_>>().join("\n\n"));
         }
         let widest = told.lines().map(|line| line.chars().count()).max();
         assert!(widest <= Some(100), "{what}: {told}");
-        let (json, _) = assert_exit(&small.run("none", &format!("park list {what} --json")), 0);
+        let (json, _) = assert_exit(
+            &small.run("registrar.pem", &format!("park list {what} --json")),
+            0,
+        );
         let value: Value = serde_json::from_str(&json).unwrap();
         assert!(value["log"]["committed"].is_u64(), "{what}: {value}");
     }
     let (own, _) = assert_exit(
-        &small.run("none", "park list points --participant rolling-mill"),
+        &small.run(
+            "registrar.pem",
+            "park list points --participant rolling-mill",
+        ),
         0,
     );
     assert!(

@@ -3,11 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use wattle_formats::keys::SigningKey;
 use wattle_formats::limits::SEAL_INTERVAL_MS;
 use wattle_market::units::Price;
 use wattle_testnet::datasets;
 use wattle_testnet::drive::{self, Tally};
-use wattle_testnet::keyring::Keyring;
+use wattle_testnet::keyring::{Keyring, Signer};
 use wattle_testnet::park::{Park, wait_for};
 use wattle_testnet::profile::ParkProfile;
 use wattle_testnet::replay::ParkPrices;
@@ -75,9 +76,14 @@ impl SmallPark {
             wattle,
         }
     }
-}
 
-impl SmallPark {
+    /// The whole registry, as the registrar reads it.
+    pub(crate) fn registry(&self) -> wattle_client::api::Registry {
+        let key = SigningKey::from_seed(&self.keyring.seed(&Signer::Registrar));
+        let urls = [self.park.nodes()[0].url().to_owned()];
+        self.park.client_as(key, &urls).unwrap().registry().unwrap()
+    }
+
     /// Runs a `wattle` command with one of the directory's key files.
     pub(crate) fn run(&self, key: &str, line: &str) -> std::process::Output {
         let path = |name: &str| self.folder.path().join(name).to_str().unwrap().to_owned();

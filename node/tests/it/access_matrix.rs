@@ -15,7 +15,7 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::nodes::NodeStanding;
 use wattle_formats::record::PaymentOptions;
 use wattle_formats::registration::{DelegationLimits, NodeId, ParticipantId, Role};
-use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price, WattHours};
 
@@ -37,10 +37,9 @@ const PUBLIC: &str = "/v1/backup /v1/addresses /v1/faults /v1/restores /v1/trust
     / /verify /live /pages/{name} /open /close /livez /readyz /metrics \
     /openapi.json /checkpoint /checkpoint/{size} /checkpoint/witnessed /tile/{level}/{index} \
     /tile/{level}/{index}.p/{width} /v1/events /v1/events/{hash} /v1/events/{hash}/receipts \
-    /v1/registry /v1/keys \
-    /v1/identifiers /v1/keys/{key} /v1/genesis /v1/book /v1/prices /v1/price-index \
+    /v1/park /v1/keys /v1/keys/{key} /v1/genesis \
     /v1/witnesses /v1/logs /v1/status /v1/trust /signing /signing/reason /join/{id} \
-    /join/{id}/request /v1/order-books";
+    /join/{id}/request";
 
 /// Who may use a route; `None` if it is public. An unlisted route must be private to its owner.
 fn allowed(path: &str) -> Option<&'static [Class]> {
@@ -56,7 +55,11 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         "/v1/addresses/hint" | "/v1/faults/details" | "/v1/leaves" => &[Office],
         "/v1/trust/network-key" => &[Office],
         "/mine" => &[Office, Owner, Neighbor, Round],
-        "/v1/surplus" | "/v1/months" => &[Office, Owner, Neighbor],
+        "/v1/surplus" | "/v1/months" | "/v1/outlook" => &[Office, Owner, Neighbor],
+        "/v1/book" | "/v1/order-books" | "/v1/prices" | "/v1/price-index" => {
+            &[Office, Owner, Neighbor]
+        }
+        "/v1/registry" => &[Office, Owner, Neighbor, Meter, OtherMeter],
         "/v1/efficiency/inputs" | "/v1/efficiency/tests" => &[Owner],
         "/v1/efficiency/temperatures" => &[Office],
         "/v1/browser-keys" | "/v1/unconfirmed-deposits" | "/v1/unconfirmed-notes" => {
@@ -67,7 +70,7 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         "/v1/readings" => &[Office, Owner, Meter],
         "/v1/meters/{meter}/notice" => &[Meter],
         // Evidence is filtered per reader, which the evidence tests cover.
-        "/v1/sessions" | "/v1/evidence" | "/v1/evidence/{id}" => {
+        "/v1/sessions" | "/v1/identifiers" | "/v1/evidence" | "/v1/evidence/{id}" => {
             &[Office, Owner, Neighbor, Meter, OtherMeter, Round]
         }
         _ => &[Office, Owner],
@@ -80,8 +83,8 @@ fn can_invite(name: &str) -> bool {
     issuers.contains(&name.trim_end_matches(" (cookie)"))
 }
 
-/// A well-formed request target for a route.
-fn target(path: &str, operation: &serde_json::Value) -> String {
+/// A well-formed request target for a route, about participant 1 and an interval.
+pub fn target(path: &str, operation: &serde_json::Value, at: DeliveryInterval) -> String {
     let mut target = path.to_owned();
     let parameters = operation["parameters"].as_array().into_iter().flatten();
     for parameter in parameters.filter(|it| it["in"] == "query" && it["required"] == true) {
@@ -100,9 +103,10 @@ fn target(path: &str, operation: &serde_json::Value) -> String {
     let value = |name| match name {
         "id" if path.contains("certificates") => "1-2000000".to_owned(),
         "hash" | "event" | "id" | "sha256" | "key" => MeterNotice::hash("").to_string(),
-        "interval" | "from" | "to" => FIRST.0.to_string(),
-        "month" => "2027-01".to_owned(),
-        "day" => "2027-01-15".to_owned(),
+        "interval" | "from" | "to" => at.0.to_string(),
+        "month" => LocalMonth::of(at, 480).to_string(),
+        "day" => wattle_words::moment::day_and_time(at, 480).0,
+        "year" => (LocalMonth::of(at, 480).0 / 12).to_string(),
         "index" => "000".to_owned(),
         "name" => "page.js".to_owned(),
         _ => "1".to_owned(),
@@ -123,17 +127,21 @@ fn key(seed: u8) -> SigningKey {
     SigningKey::from_seed(&[seed; 32])
 }
 
-struct Fixture {
-    node: Node,
-    park: Park,
+pub struct Fixture {
+    pub node: Node,
+    pub park: Park,
     agent: ureq::Agent,
 }
 
 impl Fixture {
     fn new() -> Fixture {
-        let park = Park::stepped(FIRST);
+        let fixture = Fixture::of(Park::stepped(FIRST));
+        register(&fixture.park, &fixture.node.client(), FIRST);
+        fixture
+    }
+
+    pub fn of(park: Park) -> Fixture {
         let node = park.start(1);
-        register(&park, &node.client(), FIRST);
         let config = ureq::Agent::config_builder()
             .http_status_as_error(false)
             .max_redirects(0)
@@ -143,9 +151,15 @@ impl Fixture {
         Fixture { node, park, agent }
     }
 
-    fn submit(&self, key: &SigningKey, action: Action) {
+    pub fn submit(&self, key: &SigningKey, action: Action) {
         let client = self.node.client();
         submit(&client, &mut self.park.author(&client, key), action);
+    }
+
+    fn office(&self) -> wattle_client::Client {
+        self.park
+            .client(&[&self.node])
+            .with_credentials(self.park.credentials(&self.park.treasurer))
     }
 
     fn add(&self, seed: u8, role: Role) -> SigningKey {
@@ -197,10 +211,15 @@ impl Fixture {
     }
 
     /// A meter reader's phone. Version 0.6 gave it a price range.
-    fn reader(&self, seed: u8, max_price: Option<Price>) -> SigningKey {
-        let prices = self.node.client().registry().unwrap().price_range();
+    pub fn reader(
+        &self,
+        seed: u8,
+        max_price: Option<Price>,
+        until: DeliveryInterval,
+    ) -> SigningKey {
+        let prices = self.office().registry().unwrap().price_range();
         let mut terms = wattle_defaults::browser::reader(prices, self.node.status().park_time_ms);
-        terms.expires = EXPIRY.next().start();
+        terms.expires = until.start();
         terms.limits.max_price = max_price.unwrap_or(terms.limits.max_price);
         self.grant(seed, None, terms)
     }
@@ -226,7 +245,12 @@ impl Fixture {
         key(seed)
     }
 
-    fn call(&self, method: &str, target: &str, headers: &[(&str, String)]) -> Response<ureq::Body> {
+    pub fn call(
+        &self,
+        method: &str,
+        target: &str,
+        headers: &[(&str, String)],
+    ) -> Response<ureq::Body> {
         let mut request = Request::builder()
             .method(method)
             .uri(self.node.url() + target);
@@ -274,11 +298,11 @@ impl Fixture {
             ("delegate", Owner, self.delegate(11, &owner, later)),
             ("phone", Owner, self.browser(40, Owner, later)),
             ("office browser", Office, self.browser(41, Office, later)),
-            ("meter reader", Round, self.reader(45, None)),
+            ("meter reader", Round, self.reader(45, None, later)),
             (
                 "earlier meter reader",
                 Office,
-                self.reader(46, Some(Price(1_600_000))),
+                self.reader(46, Some(Price(1_600_000)), later),
             ),
             ("expired phone", Ended, self.browser(42, Owner, EXPIRY)),
             (
@@ -343,7 +367,7 @@ impl Fixture {
         self.advance_to(EXPIRY.start());
     }
 
-    fn advance_to(&self, time: Timestamp) {
+    pub fn advance_to(&self, time: Timestamp) {
         self.park.advance_to(time);
         wait_for("the clock", || {
             (self.node.status().park_time_ms == time).then_some(())
@@ -383,7 +407,7 @@ fn payment_code_counts_only_from_the_registrars_key() {
         };
         fixture.submit(signer, options.action());
 
-        let registry = fixture.node.client().registry().unwrap();
+        let registry = fixture.office().registry().unwrap();
         assert_eq!(registry.payment_options().code, "wxp://landlord");
     }
 }
@@ -406,9 +430,9 @@ fn a_tenant_lists_only_their_own_browser_keys() {
         let keys = client.browser_keys().unwrap().keys;
         assert_eq!(Vec::from_iter(keys.iter().map(|it| it.key)), expected);
     }
-    // The public list has no office browsers.
-    let public = fixture.node.client().keys().unwrap().keys;
-    assert!(public.iter().all(|it| it.role != Role::Clerk));
+    // The list of all keys has no office browsers.
+    let all = fixture.office().keys().unwrap().keys;
+    assert!(all.iter().all(|it| it.role != Role::Clerk));
 }
 
 #[test]
@@ -420,7 +444,7 @@ fn every_route_admits_exactly_the_active_keys_of_its_audience() {
     let cookies: Vec<_> = keys.iter().map(|(.., key)| fixture.cookie(key)).collect();
     let tickets: Vec<_> = keys.iter().map(|(.., key)| fixture.ticket(key)).collect();
     fixture.end_keys();
-    let listed = fixture.node.client().keys().unwrap().keys;
+    let listed = fixture.office().keys().unwrap().keys;
     for ((name, class, key), ticket) in keys.iter().zip(tickets) {
         let opened = fixture.call("GET", &ticket, &[]);
         assert_eq!(
@@ -442,7 +466,7 @@ fn every_route_admits_exactly_the_active_keys_of_its_audience() {
     // Signing out ends the cookies.
     routes.sort_by_key(|(_, path)| path == "/close");
     for (method, path) in routes {
-        let target = target(&path, &description["paths"][&path][method]);
+        let target = target(&path, &description["paths"][&path][method], FIRST);
         let method = method.to_uppercase();
         let audience = allowed(&path);
         let check = |name: &str, class: Option<Class>, headers: &[(&str, String)]| {
@@ -450,6 +474,8 @@ fn every_route_admits_exactly_the_active_keys_of_its_audience() {
             let status = response.status().as_u16();
             let case = format!("{method} {target} as {name}: {status}");
             let expected: &[u16] = match (audience, class) {
+                // A key that has ended must not take the visitor's list for the whole one.
+                (None, Some(Ended)) if path == "/v1/keys" => &[403],
                 (None, _) => &[200, 303, 400, 404],
                 (Some(_), None) => &[401],
                 (Some(audience), Some(class)) if !audience.contains(&class) => &[403],

@@ -72,7 +72,11 @@ fn three_nodes_elect_a_leader_replicate_seal_and_survive_leader_failure() {
     let all: Vec<&Node> = nodes.iter().flatten().collect();
     agree(&all, size);
     assert_eq!(
-        all[leader].client().registry().unwrap().participants.len(),
+        park.client(&[all[leader]])
+            .registry()
+            .unwrap()
+            .participants
+            .len(),
         6
     );
 

@@ -31,6 +31,7 @@ mod patience;
 mod power_cut;
 mod price_index;
 mod price_schedule;
+mod privacy;
 mod program;
 mod public_tls;
 mod reach;

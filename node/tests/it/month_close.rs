@@ -159,7 +159,11 @@ fn api_reports_a_closed_months_invoices_losses_utility_bill_and_payment_default(
     assert_eq!(invoice.gross.0, 2_250 * YUAN - energy);
     statement_is_the_balance(&buyer);
     let seen = buyer.months().unwrap();
-    assert_eq!(seen.months[0].month, JULY, "tenants see what the park paid");
+    assert_eq!(
+        (seen.months, seen.grid),
+        (Vec::new(), None),
+        "the totals are the only neighbor's"
+    );
 
     let treasurer_of = |client: &Client| park.author(client, &park.treasurer);
     let office = park
@@ -185,7 +189,10 @@ fn api_reports_a_closed_months_invoices_losses_utility_bill_and_payment_default(
     assert_eq!(closed.losses, Some(WattHours(20)));
     let residue = closed.collected.0 - 2_000 * YUAN;
     assert_eq!(closed.residue, Some(Money(residue)));
-    assert_eq!((months.grid, months.residue), (Money(0), Money(residue)));
+    assert_eq!(
+        (months.grid, months.residue),
+        (Some(Money(0)), Some(Money(residue)))
+    );
     assert_eq!(months.in_default[0].participant, BUYER);
     assert_eq!(buyer.months().unwrap().in_default, months.in_default);
     let covers = buyer.invoices(BUYER).unwrap().invoices.remove(0).covers;
@@ -194,7 +201,8 @@ fn api_reports_a_closed_months_invoices_losses_utility_bill_and_payment_default(
         .client(&[&node])
         .with_credentials(park.credentials(&tenant(SELLER)));
     let seen = seller.months().unwrap();
-    assert_eq!((seen.months, seen.in_default), (months.months, Vec::new()));
+    // The landlord's key is a tenant's too, and gets no more than one.
+    assert_eq!((seen.months, seen.in_default), (Vec::new(), Vec::new()));
     let cuts = seller.invoices(SELLER).unwrap().invoices.remove(0).covers;
     let sum = |charges: &[wattle_client::api::Charge]| -> i64 {
         charges.iter().map(|charge| charge.amount.0).sum()

@@ -166,10 +166,13 @@ impl Park {
         )
     }
 
+    /// A client that signs with the principal registrar's key, which every node serves.
     pub fn client(&self, nodes: &[&Node]) -> Client {
         let urls: Vec<String> = nodes.iter().map(|node| node.url()).collect();
         let client = Client::new(&urls).unwrap().with_retries(PATIENCE);
-        client.with_trust(Trust::of_park(&self.genesis))
+        client
+            .with_trust(Trust::of_park(&self.genesis))
+            .with_credentials(self.credentials(&self.registrar))
     }
 
     pub fn credentials(&self, key: &SigningKey) -> Credentials {

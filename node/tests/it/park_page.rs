@@ -75,7 +75,9 @@ fn figures(site: &Site, key: Option<&SigningKey>) -> Vec<String> {
     let page = wait_for("the annual ratios", || {
         let request = ureq::get(node.url()).header("cookie", cookie.as_deref().unwrap_or(""));
         let page = request.call().unwrap().body_mut().read_to_string().unwrap();
-        (key.is_none() || page.contains("targets")).then_some(page)
+        // Only the office gets the ratios of an open month.
+        let is_office = key.is_some_and(|it| it.public() == site.park.treasurer.public());
+        (!is_office || page.contains("targets")).then_some(page)
     });
     let start = "<b>|<b data-clean>|data-missing=\"[0-9]+\">|electricity has ";
     let end = "</b> <small>| %|% clean| kWh more| t/tce";
@@ -98,17 +100,18 @@ fn park_totals_are_public_when_there_are_three_plants() {
 }
 
 #[test]
-fn generation_of_a_parks_only_plant_is_hidden_from_anonymous_visitors() {
+fn generation_and_sales_of_a_parks_only_plant_are_hidden_from_visitors_and_tenants() {
     let site = site(1, false);
-    assert_eq!(figures(&site, None), ["–", "10.00", "–", "–"]);
+    for key in [None, Some(&tenant(ParticipantId(2)))] {
+        assert_eq!(figures(&site, key), ["–"; 4]);
+    }
     // Of 30 kWh, 12 are solar, and 15 more would make 90%. The other 18 count at 0.8325 kg/kWh.
-    let member = |savings| {
+    assert_eq!(
+        figures(&site, Some(&site.park.treasurer)),
         [
-            "40.0", "15", "1.75", "12.00", "10.00", savings, "4.20", "100.00", "40.00", "0.00",
+            "40.0", "15", "1.75", "12.00", "10.00", "5.35", "4.20", "100.00", "40.00", "0.00"
         ]
-    };
-    assert_eq!(figures(&site, Some(&tenant(ParticipantId(2)))), member("–"));
-    assert_eq!(figures(&site, Some(&site.park.treasurer)), member("5.35"));
+    );
 }
 
 #[test]

@@ -403,7 +403,7 @@ fn park_recovers_all_acknowledged_events_after_a_blackout() {
             });
         }
         let nodes = [1, 2, 3].map(|node| traced.park.start(node));
-        let client = nodes[0].client();
+        let client = traced.park.client(&[&nodes[0]]);
         wait_for("all that was answered", || {
             let there = client.registry().ok()?.participants.len();
             (there > last).then_some(())

@@ -45,8 +45,17 @@ fn the_index_of_a_day_is_published_once_its_last_interval_is_settled() {
         volume: WattHours(10_000),
         price: Some(Price(500_000)),
     };
-    assert_eq!(day.auction, traded);
-    assert_eq!(day.together.volume.0, 10_000 + day.pool.volume.0);
+    assert_eq!(day.auction, traded.into());
+    let [together, pool] = [day.together, day.pool].map(|it| it.volume.unwrap().0);
+    assert_eq!(together, 10_000 + pool);
+    let buyer = client
+        .clone()
+        .with_credentials(park.credentials(&tenant(BUYER)));
+    let seen = buyer.price_index(FIRST, FIRST).unwrap().days[0];
+    assert_eq!(
+        (seen.auction, seen.pool.volume, seen.together.volume),
+        (day.auction, None, None)
+    );
     // The next day has not ended.
     let later = client.price_index(FIRST.plus(1), FIRST.plus(200)).unwrap();
     assert_eq!(later.days, []);

@@ -132,6 +132,7 @@ fn invalid_events_are_rejected_with_a_named_error_and_not_recorded() {
 fn bad_requests_get_a_problem_document() {
     let park = Park::new(1);
     let node = park.start(1);
+    let treasurer = park.credentials(&park.treasurer);
     let cases = [
         ("/nothing", 404, "not_found"),
         ("/v1/book", 400, "malformed_request"),
@@ -147,6 +148,7 @@ fn bad_requests_get_a_problem_document() {
         ("/v1/keys/zz", 400, "malformed_request"),
         ("/v1/events/0", 400, "malformed_request"),
         ("/v1/balance?participant=1", 401, "unauthorized"),
+        ("/v1/registry", 401, "unauthorized"),
         ("/checkpoint/-1", 400, "malformed_request"),
         ("/checkpoint/7777", 404, "not_found"),
         ("/tile/0/0", 404, "not_found"),
@@ -156,7 +158,12 @@ fn bad_requests_get_a_problem_document() {
         ("/tile/entries/000", 401, "unauthorized"),
     ];
     for (target, status, name) in cases {
-        let (found, text) = get(&node, target);
+        let mut request = format!("GET {target} HTTP/1.1\r\nhost: x\r\nconnection: close\r\n");
+        let signed = treasurer.sign("GET", target, node.status().park_time_ms);
+        for (header, value) in signed.headers().iter().filter(|_| status != 401) {
+            request += &format!("{header}: {value}\r\n");
+        }
+        let (found, text) = raw(&node, (request + "\r\n").as_bytes());
         assert_eq!(
             (found, problem(&text).name.as_str()),
             (status, name),

@@ -181,7 +181,7 @@ fn node_without_an_intact_snapshot_replays_its_own_history() {
         node.kill();
         let node = park.start(1);
         wait_for("the participant", || {
-            let registry = node.client().registry().unwrap();
+            let registry = park.client(&[&node]).registry().unwrap();
             (registry.participants.len() == people + 1).then_some(())
         });
         let log = log_of(&park, 1);
@@ -242,7 +242,7 @@ fn node_behind_the_compacted_log_catches_up_from_peers() {
     let client = park.client(&[&second, &third]);
     record(&client, &mut registrar, 301..=303);
     wait_for("the follower to apply them", || {
-        let registry = third.client().registry().unwrap();
+        let registry = park.client(&[&third]).registry().unwrap();
         (registry.participants.len() == 303).then_some(())
     });
     // And what it has computed is durable.

@@ -76,6 +76,9 @@ const TABLE: &[(&str, StageReporting)] = &[
         Log("?participant=1&interval=2000000"),
     ),
     ("/v1/registry", Log("")),
+    ("/v1/park", Log("")),
+    ("/v1/outlook", Log("?from=2000000&to=2000010")),
+    ("/v1/outlook/contracts", Log("?participant=1")),
     (
         "/v1/readings",
         Not("has `log` as well, but no meter is there"),

@@ -100,12 +100,14 @@ fn refused(client: &Client, name: &str) {
 #[test]
 fn tls_connection_succeeds_for_clients_that_trust_the_parks_genesis_or_ca() {
     let park = with_tls(Park::new(1));
-    let (code, said) = park.start_failing(1);
-    assert_eq!(code, Some(3), "{said}");
+    assert!(park.start(1).terminate().success());
+    let log = park.path("node-1/stderr.log");
+    let said = fs::read_to_string(&log).unwrap();
     assert!(
         said.contains("api.crt") && said.contains("wattle node certificate"),
         "{said}"
     );
+    fs::remove_file(log).unwrap();
 
     certify(&park, "127.0.0.1", 30);
     let node = park.start(1);
@@ -168,11 +170,7 @@ fn a_node_that_has_served_tls_serves_http_only_by_explicit_setting() {
     certify(&park, "127.0.0.1", 30);
     park.start(1).kill();
     fs::remove_file(park.path("api.crt")).unwrap();
-    let optional = park.configs[0].tls.clone().map(|tls| RawTls {
-        optional: true,
-        ..tls
-    });
-    for tls in [optional, None] {
+    for tls in [park.configs[0].tls.clone(), None] {
         park.configs[0].tls = tls;
         park.write_config(&park.configs[0]);
         let (code, stderr) = park.start_failing(1);

@@ -203,13 +203,13 @@ fn elections_gate_closures_and_settlements_are_logged_once_as_json() {
     ] {
         assert_eq!(gates[0][key], value, "{key}");
     }
-    let price = "wattle_cleared_price_yuan_per_kwh{market=\"gate\"} 0.5";
-    assert!(metrics(&node).contains(price));
+    let cleared = "wattle_cleared_interval_start_seconds{market=\"gate\"}";
+    assert!(metrics(&node).contains(cleared));
 
     // A restart replays these events without logging them again, and keeps the metrics.
     assert!(node.terminate().success());
     let node = start();
     wait_for("the leader", || records(&file, "leadership", "node"));
     assert_eq!(records(&file, "market", "filled"), None);
-    assert!(metrics(&node).contains(price));
+    assert!(metrics(&node).contains(cleared));
 }

@@ -207,7 +207,7 @@ impl Park {
     }
 
     /// A client that signs its requests with `key`.
-    pub(crate) fn client_as(&self, key: SigningKey, urls: &[String]) -> anyhow::Result<Client> {
+    pub fn client_as(&self, key: SigningKey, urls: &[String]) -> anyhow::Result<Client> {
         let park = self.genesis.park();
         Ok(client(urls)?.with_credentials(Credentials { park, key }))
     }

@@ -110,7 +110,7 @@ impl Week<'_> {
             let settled = self.settle(at, taken);
             let line = &settled.points[&OPERATOR];
             past.demand
-                .extend(Demand::of(line, settled.pool_volume).map(|it| (at, it)));
+                .extend(Demand::of(line, settled.pool_price.is_some()).map(|it| (at, it)));
             if at >= self.first {
                 cost -= line.credit.0 as f64 / 1e9;
                 past.peak = past.peak.max(line.need);
@@ -166,7 +166,7 @@ impl Week<'_> {
         let mut controller = Controller::new(&without_sales, history);
         site.sells_stored = trades;
 
-        let ratings = Ratings::new(1_400_000, 5_300_000);
+        let ratings = Ratings::new(1_400_000, Some(5_300_000));
         let stored = ParkTerms {
             feed_in: self.terms.export,
             ..self.terms

@@ -91,6 +91,7 @@ impl Cables {
         let mut config = node.read_config()?;
         config.api_listen = format!("{}:{API_PORT}", address(CLIENTS.1, id));
         config.p2p_listen = format!("{}:{P2P_PORT}", address(NODES.1, id));
+        config.allow_http = true;
         for peer in &mut config.peers {
             peer.address = format!("{}:{P2P_PORT}", address(NODES.1, NodeId(peer.node)));
         }
