@@ -204,9 +204,10 @@ fn registry() -> Vec<Route> {
                 "Prices and terms apply to the interval with the next gate closure. A tenant gets \
                  the park's terms, the participants' names, its own points, meters, leases and \
                  tariffs, and `neighborhood`. A meter gets the park's terms, itself and its \
-                 point's connection.",
+                 point's connection. A meter reader gets that for each meter of its round, and \
+                 its tenant's name.",
             )
-            .signed("The key is not active, or belongs to a meter reader.")
+            .signed("The key is not active.")
             .json::<Registry>(),
         ),
         route(

@@ -76,7 +76,7 @@ fn answer<T: serde::Serialize>(
 }
 
 /// Whether a meter is read by hand, or is a main meter.
-fn is_in_round(view: &View, meter: MeterId) -> bool {
+pub(super) fn is_in_round(view: &View, meter: MeterId) -> bool {
     let state = view.ledger().state();
     let setup = state
         .billing

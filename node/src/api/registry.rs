@@ -11,6 +11,7 @@ use super::access::{self, Reader};
 use super::extent::extent;
 use super::failure::Failure;
 use super::query::PathParameter;
+use super::readings::is_in_round;
 use crate::event_loop::View;
 use axum::Json;
 use axum::extract::State;
@@ -85,9 +86,17 @@ fn visible_meters(
             Some(Scope::of_tenant(id, BTreeSet::new(), &whole, &api.genesis).meters)
         }
         Some(Reader::Meter(meter)) => Some(BTreeSet::from([meter])),
-        Some(Reader::Round) | None => Some(BTreeSet::new()),
+        Some(Reader::Round) => Some(round(view)),
+        None => Some(BTreeSet::new()),
     };
     move |meter| own.as_ref().is_none_or(|own| own.contains(&meter))
+}
+
+fn round(view: &View) -> BTreeSet<MeterId> {
+    let registry = &view.ledger().state().registry;
+    let main = registry.boundary().iter().map(|it| it.id);
+    let all = registry.meters().iter().map(|(_, it)| it.id).chain(main);
+    all.filter(|it| is_in_round(view, *it)).collect()
 }
 
 /// `GET /v1/keys/{key}`: a key that signs events.
@@ -155,10 +164,11 @@ pub(super) async fn registry(
     Ok(Json(match reader {
         Reader::Tenant(id) => of_tenant(&api, id).await?,
         Reader::Meter(meter) => narrowed(&api, Scope::of_meter(meter, &api.genesis)).await?,
-        Reader::Office | Reader::Round => {
-            reader.check_office()?;
-            api.ask(move |view| registry_of(&shared, view)).await?
+        Reader::Round => {
+            let meters = api.ask(round).await?;
+            narrowed(&api, Scope::of_round(meters, &api.genesis)).await?
         }
+        Reader::Office => api.ask(move |view| registry_of(&shared, view)).await?,
     }))
 }
 

@@ -59,7 +59,7 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         "/v1/book" | "/v1/order-books" | "/v1/prices" | "/v1/price-index" => {
             &[Office, Owner, Neighbor]
         }
-        "/v1/registry" => &[Office, Owner, Neighbor, Meter, OtherMeter],
+        "/v1/registry" => &[Office, Owner, Neighbor, Meter, OtherMeter, Round],
         "/v1/efficiency/inputs" | "/v1/efficiency/tests" => &[Owner],
         "/v1/efficiency/temperatures" => &[Office],
         "/v1/browser-keys" | "/v1/unconfirmed-deposits" | "/v1/unconfirmed-notes" => {

@@ -9,7 +9,7 @@ use wattle_client::api::{
 };
 use wattle_formats::genesis::Genesis;
 use wattle_formats::record::UtilityLines;
-use wattle_formats::registration::{Meter, MeterId, ParticipantId, TariffId};
+use wattle_formats::registration::{MeterId, ParticipantId, TariffId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::Price;
@@ -19,6 +19,8 @@ use wattle_market::units::Price;
 pub(super) struct Scope {
     /// Whether it gets the participants' names, and the calculations that every bill shows.
     is_tenant: bool,
+    /// Whether it gets the names of those whose meters it reads.
+    is_round: bool,
     /// The points whose terms it gets.
     points: BTreeSet<PointId>,
     pub(super) meters: BTreeSet<MeterId>,
@@ -43,6 +45,14 @@ impl Scope {
         }
     }
 
+    pub(super) fn of_round(meters: BTreeSet<MeterId>, genesis: &Genesis) -> Scope {
+        Scope {
+            is_round: true,
+            meters,
+            ..Scope::of_visitor(genesis)
+        }
+    }
+
     pub(super) fn of_tenant(
         tenant: ParticipantId,
         plants: BTreeSet<PointId>,
@@ -53,12 +63,7 @@ impl Scope {
         let own = own.filter(|point| point.participant == tenant);
         let points = BTreeSet::from_iter(own.clone().map(|point| point.id));
 
-        let registered = registry.meters.iter().map(|it| (it.id, it.point));
-        let installed = registry.billing.iter().flat_map(|it| &it.meters);
-        let assigned = installed.flat_map(|it| it.points.iter().map(|place| (it.meter, place.1)));
-        let meters = registered
-            .chain(assigned)
-            .filter(|(_, point)| points.contains(point));
+        let meters = places(registry).filter(|(_, point)| points.contains(point));
 
         let versions = registry.leases().into_iter().flat_map(|leases| {
             let current = leases.versions.iter().filter_map(|it| Some((it.0, it.2?)));
@@ -73,6 +78,7 @@ impl Scope {
 
         Scope {
             is_tenant: true,
+            is_round: false,
             meters: meters.map(|(meter, _)| meter).collect(),
             points,
             tariffs,
@@ -110,16 +116,18 @@ impl Scope {
             log,
         } = whole;
 
-        let meters = only(meters, |it| self.meters.contains(&it.id));
+        let measured = places(whole).filter(|(meter, _)| self.meters.contains(meter));
+        let measured = BTreeSet::from_iter(measured.map(|(_, point)| point));
+        let points = Vec::from_iter(points.iter().filter_map(|row| self.point(row, &measured)));
+        let holders = BTreeSet::from_iter(points.iter().map(|row| row.point.participant));
         Registry {
             park: *park,
             display_name: display_name.clone(),
-            participants: only(participants, |_| self.is_tenant),
-            points: points
-                .iter()
-                .filter_map(|row| self.point(row, &meters))
-                .collect(),
-            meters,
+            participants: only(participants, |it| {
+                self.is_tenant || self.is_round && holders.contains(&it.id)
+            }),
+            points,
+            meters: only(meters, |it| self.meters.contains(&it.id)),
             boundary: only(boundary, |it| self.meters.contains(&it.id)),
             month_terms: month_terms.clone(),
             month_close_from: *month_close_from,
@@ -149,23 +157,24 @@ impl Scope {
         }
     }
 
-    /// A meter gets how its point is connected, but none of its prices or dates.
-    fn point(&self, row: &RegisteredPoint, meters: &[Meter]) -> Option<RegisteredPoint> {
+    /// A meter or its reader gets how its point is connected, but none of its prices or dates.
+    fn point(
+        &self,
+        row: &RegisteredPoint,
+        measured: &BTreeSet<PointId>,
+    ) -> Option<RegisteredPoint> {
         if self.is_tenant {
             return self.points.contains(&row.point.id).then(|| row.clone());
         }
-        meters
-            .iter()
-            .any(|it| it.point == row.point.id)
-            .then(|| RegisteredPoint {
-                point: row.point.clone(),
-                enrolled: false,
-                ask_limit: Price::ZERO,
-                bid_limit: None,
-                retail: None,
-                scheduled: None,
-                until: None,
-            })
+        measured.contains(&row.point.id).then(|| RegisteredPoint {
+            point: row.point.clone(),
+            enrolled: false,
+            ask_limit: Price::ZERO,
+            bid_limit: None,
+            retail: None,
+            scheduled: None,
+            until: None,
+        })
     }
 
     fn spot(&self, spot: &RegisteredSpot) -> RegisteredSpot {
@@ -273,6 +282,13 @@ impl Scope {
             overdue_approval: *overdue_approval,
         }
     }
+}
+
+/// Each point that a meter measures or has measured.
+fn places(registry: &Registry) -> impl Iterator<Item = (MeterId, PointId)> {
+    let registered = registry.meters.iter().map(|it| (it.id, it.point));
+    let installed = registry.billing.iter().flat_map(|it| &it.meters);
+    registered.chain(installed.flat_map(|it| it.points.iter().map(|place| (it.meter, place.1))))
 }
 
 fn only<T: Clone>(all: &[T], is_wanted: impl Fn(&T) -> bool) -> Vec<T> {
