@@ -640,7 +640,17 @@ impl Client {
     }
 
     fn private<T: DeserializeOwned>(&self, target: &str) -> Result<T, ClientError> {
-        self.get(target, true, Response::json)
+        // A follower runs for long enough that the park's clock may be set meanwhile.
+        loop {
+            let answer = self.get(target, true, Response::json);
+            let is_refused = matches!(&answer, Err(ClientError::Problem(it)) if it.status == 401);
+            let Some((_, signed_at)) = self.park_time.borrow_mut().take_if(|_| is_refused) else {
+                return answer;
+            };
+            if self.park_time()?.0.abs_diff(signed_at.0) < crate::request::WINDOW_MS {
+                return answer;
+            }
+        }
     }
 
     /// A node's park time, cached for up to a minute. It is only accurate enough to sign requests.

@@ -203,9 +203,9 @@ fn registry() -> Vec<Route> {
                 "List participants, metering points, meters, nodes and prices",
                 "Prices and terms apply to the interval with the next gate closure. A tenant gets \
                  the park's terms, the participants' names, its own points, meters, leases and \
-                 tariffs, and `neighborhood`. A meter gets the park's terms, itself and its \
-                 point's connection. A meter reader gets that for each meter of its round, and \
-                 its tenant's name.",
+                 tariffs, and `neighborhood`. A meter gets the park's terms, itself, its \
+                 tenant's name and its point's connection. A meter reader gets that for each meter \
+                 of its round.",
             )
             .signed("The key is not active.")
             .json::<Registry>(),

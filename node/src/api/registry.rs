@@ -163,10 +163,12 @@ pub(super) async fn registry(
     let shared = api.clone();
     Ok(Json(match reader {
         Reader::Tenant(id) => of_tenant(&api, id).await?,
-        Reader::Meter(meter) => narrowed(&api, Scope::of_meter(meter, &api.genesis)).await?,
+        Reader::Meter(meter) => {
+            narrowed(&api, Scope::of_meters([meter].into(), &api.genesis)).await?
+        }
         Reader::Round => {
             let meters = api.ask(round).await?;
-            narrowed(&api, Scope::of_round(meters, &api.genesis)).await?
+            narrowed(&api, Scope::of_meters(meters, &api.genesis)).await?
         }
         Reader::Office => api.ask(move |view| registry_of(&shared, view)).await?,
     }))

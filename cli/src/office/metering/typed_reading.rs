@@ -10,9 +10,11 @@ use wattle_office::plan::Plan;
 use wattle_office::plan::reading::{self, ReadingRequest};
 
 use super::args::ReadArgs;
+use crate::shared::changes::billing_rules::installed_meter;
 use crate::shared::changes::review::Gate;
 use crate::shared::client::park::Park;
 use crate::shared::client::records::with_records;
+use crate::shared::client::registry::is_denial;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 
@@ -35,10 +37,18 @@ pub(super) fn read(
     if !args.band.is_empty() {
         crate::shared::changes::billing_rules::rules(registry)?;
     }
-    if let Some(billing) = &registry.billing {
-        crate::shared::changes::billing_rules::installed_meter(billing, args.meter)?;
+    let key = park.reading_key(meter);
+    if let Some(billing) = &registry.billing
+        && let Err(unknown) = installed_meter(billing, args.meter)
+    {
+        // The registry also omits a meter that this key may not read.
+        let asked = key.map(|it| park.private_client(it).reading(meter, time));
+        return Err(match asked {
+            Ok(Err(error)) if is_denial(&error) => error.into(),
+            _ => unknown,
+        });
     }
-    let key = park.reading_key(meter)?;
+    let key = key?;
     if args.automatic || registry.billing.is_none() {
         let reading = Reading {
             interval: time.minus(1),

@@ -86,7 +86,7 @@ pub(crate) fn note_own_part(registry: &Registry) {
     }
 }
 
-fn is_denial(error: &ClientError) -> bool {
+pub(crate) fn is_denial(error: &ClientError) -> bool {
     matches!(error, ClientError::Problem(problem) if problem.status == 403)
 }
 

@@ -91,20 +91,7 @@ impl Client {
             view.unwrap_or_default(),
             follow.unwrap_or_default()
         );
-
-        // A follower runs for long enough that the park's clock may be set meanwhile.
-        loop {
-            let signed_at = self.park_time()?;
-            let page = self.private(&target);
-            if !matches!(&page, Err(ClientError::Problem(it)) if it.status == 401) {
-                return page;
-            }
-
-            self.park_time.take();
-            if self.park_time()?.0.abs_diff(signed_at.0) < crate::request::WINDOW_MS {
-                return page;
-            }
-        }
+        self.private(&target)
     }
 
     /// The unsold solar energy of recent days.

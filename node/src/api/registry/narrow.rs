@@ -17,10 +17,8 @@ use wattle_market::units::Price;
 /// What a reader without an administrative role gets beside the park's nodes, rules and terms.
 #[derive(Debug, Default)]
 pub(super) struct Scope {
-    /// Whether it gets the participants' names, and the calculations that every bill shows.
+    /// Whether it gets every participant's name, and the calculations that every bill shows.
     is_tenant: bool,
-    /// Whether it gets the names of those whose meters it reads.
-    is_round: bool,
     /// The points whose terms it gets.
     points: BTreeSet<PointId>,
     pub(super) meters: BTreeSet<MeterId>,
@@ -38,16 +36,8 @@ impl Scope {
         }
     }
 
-    pub(super) fn of_meter(meter: MeterId, genesis: &Genesis) -> Scope {
+    pub(super) fn of_meters(meters: BTreeSet<MeterId>, genesis: &Genesis) -> Scope {
         Scope {
-            meters: BTreeSet::from([meter]),
-            ..Scope::of_visitor(genesis)
-        }
-    }
-
-    pub(super) fn of_round(meters: BTreeSet<MeterId>, genesis: &Genesis) -> Scope {
-        Scope {
-            is_round: true,
             meters,
             ..Scope::of_visitor(genesis)
         }
@@ -78,7 +68,6 @@ impl Scope {
 
         Scope {
             is_tenant: true,
-            is_round: false,
             meters: meters.map(|(meter, _)| meter).collect(),
             points,
             tariffs,
@@ -124,7 +113,7 @@ impl Scope {
             park: *park,
             display_name: display_name.clone(),
             participants: only(participants, |it| {
-                self.is_tenant || self.is_round && holders.contains(&it.id)
+                self.is_tenant || holders.contains(&it.id)
             }),
             points,
             meters: only(meters, |it| self.meters.contains(&it.id)),
