@@ -53,7 +53,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let registry = park.registry()?;
+    let registry = park.registry_as(REGISTRAR_KEY)?;
     let action = match command {
         RegistrarCommand::Start(args) => {
             return start::run(args, &park, &registry, output);

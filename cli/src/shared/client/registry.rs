@@ -12,28 +12,53 @@ use wattle_formats::rejection::Rejection;
 use crate::shared::client::park::{Park, READER_KEYS, unknown_key};
 use crate::shared::files::secret;
 use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::question;
 
 impl Park<'_> {
     /// The registry, as far as the [key for reading](Park::reader_key) may read it. A computer that
     /// has only meters' keys gets those meters.
     pub(crate) fn registry(&self) -> Result<Registry, Failure> {
-        let has_key = |name| self.settings.key_path(name).is_ok_and(|it| it.is_file());
-        if self.settings.key.is_none()
-            && !READER_KEYS.into_iter().any(has_key)
+        let may_choose = self.settings.key.is_none();
+        let is_candidate = |name: &&str| may_choose && self.has_key(name);
+        let mut names = READER_KEYS.into_iter().filter(is_candidate);
+        if may_choose
+            && names.next().is_none()
             && let Some(registry) = self.registry_of_meters()?
         {
             return Ok(registry);
         }
-        self.registry_of(self.reader_key()?)
+        self.registry_of(self.reader_key()?, names)
     }
 
-    /// An unknown or revoked key is rejected as its event would be.
-    fn registry_of(&self, key: SigningKey) -> Result<Registry, Failure> {
+    /// The registry for a command that signs with this key, so that no other key is asked for.
+    pub(crate) fn registry_as(&self, name: &str) -> Result<Registry, Failure> {
+        if self.has_key(name) && question::is_possible(self.settings) {
+            self.registry_of(self.key(name)?, [].into_iter())
+        } else {
+            self.registry()
+        }
+    }
+
+    fn has_key(&self, name: &str) -> bool {
+        self.settings.key_path(name).is_ok_and(|it| it.is_file())
+    }
+
+    /// The key may be new or revoked while one of the `others` is active. If none is, the key is
+    /// rejected as its event would be.
+    fn registry_of(
+        &self,
+        key: SigningKey,
+        others: impl Iterator<Item = &'static str>,
+    ) -> Result<Registry, Failure> {
         let public = key.public();
         let denied = match self.private_client(key).registry() {
             Err(error) if is_denial(&error) => error,
             answer => return Ok(answer?),
         };
+        let mut others = others.filter_map(|name| self.key(name).ok());
+        if let Some(registry) = others.find_map(|it| self.private_client(it).registry().ok()) {
+            return Ok(registry);
+        }
         Err(match self.client.key(&public) {
             Ok(status) if status.revoked.is_some() => Rejection::KeyRevoked.into(),
             Ok(_) => denied.into(),
