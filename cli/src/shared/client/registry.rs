@@ -117,6 +117,9 @@ pub(crate) fn is_denial(error: &ClientError) -> bool {
 
 /// Adds what one more meter's key has read.
 fn join(all: &mut Registry, own: Registry) {
+    all.participants.extend(own.participants);
+    all.participants.sort_by_key(|it| it.id);
+    all.participants.dedup_by_key(|it| it.id);
     all.points.extend(own.points);
     all.points.sort_by_key(|row| row.point.id);
     all.points.dedup_by_key(|row| row.point.id);
