@@ -24,7 +24,7 @@ pub enum EntryAudience {
     Everyone,
     /// It is in the views of these participants.
     Participants(BTreeSet<ParticipantId>),
-    /// The same, but a view that was saved earlier can have it whoever its participant is.
+    /// It is in the views of these participants, and may be in any view that was saved earlier.
     Narrowed(BTreeSet<ParticipantId>),
 }
 

@@ -65,7 +65,7 @@ impl<'a> Comparison<'a> {
         self.registry.points.iter().any(|it| it.point.id == point)
     }
 
-    /// A buyer's retail price. The park's tariff stands in for a neighbor's, which is private.
+    /// A buyer's retail price. A neighbor's tariff is private, so the park's is assumed.
     fn retail(&self, buyer: PointId, at: DeliveryInterval) -> Option<Price> {
         if self.is_listed(buyer) {
             return grid_price(buyer, at, (self.registry, self.genesis));
@@ -91,9 +91,10 @@ impl<'a> Comparison<'a> {
             }
             let prices = Vec::from_iter(DAYLIGHT.map(|quarter| {
                 let at = day.plus(quarter);
-                let park = (self.registry, self.genesis);
                 let retail = self.retail(buyer, at);
-                let own = retail.and_then(|retail| delivery_terms(self.offer, retail, at, park));
+                let own = retail.and_then(|retail| {
+                    delivery_terms(self.offer, retail, at, self.registry, self.genesis)
+                });
                 (own.map(|(price, _)| price), self.pool.expected(at))
             }));
             match all.iter_mut().find(|(_, other)| *other == prices) {
@@ -187,7 +188,8 @@ pub(super) fn delivery_terms(
     offer: &SupplyOffer,
     retail: Price,
     at: DeliveryInterval,
-    (registry, genesis): (&Registry, &Genesis),
+    registry: &Registry,
+    genesis: &Genesis,
 ) -> Option<(Price, Price)> {
     let park = registry.terms_of(offer.plant, at, genesis);
     let wheeling = offer

@@ -118,12 +118,9 @@ impl<'a> Estimator<'a> {
                 .map_or(0, |index| market[index].pool_volume.unwrap_or_default().0)
                 .max(pooled);
             has_traded |= volume > 0;
-            let Some((price, wheeling)) = delivery_terms(
-                self.offer,
-                settled.retail,
-                at,
-                (self.registry, self.genesis),
-            ) else {
+            let Some((price, wheeling)) =
+                delivery_terms(self.offer, settled.retail, at, self.registry, self.genesis)
+            else {
                 continue;
             };
             let [need, pooled, volume] = [need, pooled, volume].map(i128::from);
