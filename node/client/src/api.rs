@@ -88,7 +88,7 @@ pub use notice::{HELD_NOTICE, MeterNotice, MeterNotices, NOTICE_BYTES_MAX, OFF_G
 pub use outlook::{
     ContractEstimate, ContractEstimates, ExpectedPrice, IntervalOutlook, Outlook, PriceSource,
 };
-pub use problem::{OVERLOADED, Problem, TLS_ONLY, UNKNOWN_PARAMETER, UNKNOWN_PATH_ADVICE};
+pub use problem::{DAMAGED, OVERLOADED, Problem, TLS_ONLY, UNKNOWN_PARAMETER, UNKNOWN_PATH_ADVICE};
 pub use profile::{Efficiency, LoadProfile, MeasuredInterval};
 pub use reading::{MeterReading, MeterRegisters, RegisterSegment};
 pub use recovery::{

@@ -50,6 +50,19 @@ pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     system::sync_parent(path)
 }
 
+/// Replaces a file by one line of text. It is written twice, so that damage is evident.
+pub(crate) fn replace_line(path: &Path, line: &str) -> io::Result<()> {
+    replace(path, format!("{line}\n{line}").as_bytes())
+}
+
+/// That line, unless the file is missing or damaged. Earlier versions wrote it once.
+pub(crate) fn read_line(path: &Path) -> Option<String> {
+    let text = retrying::read_to_string(path).ok()?;
+    let mut lines = text.lines().map(str::trim);
+    let first = lines.next()?;
+    lines.all(|line| line == first).then(|| first.to_owned())
+}
+
 fn write_temporary(path: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
     let mut name = path.file_name().unwrap_or_default().to_owned();
     name.push(format!(".tmp-{}", std::process::id()));

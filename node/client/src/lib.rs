@@ -54,6 +54,8 @@ pub mod author;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod battery;
 #[cfg(not(target_arch = "wasm32"))]
+pub mod checked;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod client;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod clock;

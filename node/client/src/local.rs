@@ -34,7 +34,9 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
         }
     } else if from.is_file() && from.extension().is_some_and(|end| end == "json") {
         let bytes = fs::read(from)?;
-        if fs::read(to).ok().as_ref() != Some(&bytes) {
+        // A damaged file must not take the place of its last good copy.
+        let is_sound = || serde_json::from_slice::<serde::de::IgnoredAny>(&bytes).is_ok();
+        if fs::read(to).ok().as_ref() != Some(&bytes) && is_sound() {
             to.parent().map_or(Ok(()), durable::create_folder)?;
             durable::replace(to, &bytes)?;
         }

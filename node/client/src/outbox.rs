@@ -4,11 +4,13 @@
 //! resent until the park reports an outcome. The park answers a duplicate with the original
 //! outcome, so no event takes effect twice.
 
+mod damaged;
 mod discarded;
 mod journal;
 mod unreported;
 
-pub use discarded::Discarded;
+pub use damaged::Damaged;
+pub use discarded::{Discarded, repeats};
 pub use unreported::placed_orders;
 
 use crate::author::Author;
@@ -146,7 +148,7 @@ impl Outbox {
         let event = author.sign(action, issued_at);
         self.store(&event)?;
         let next = author.next_sequence().to_string();
-        durable::replace(&self.next_path(&author.public()), next.as_bytes()).map_err(failed)?;
+        durable::replace_line(&self.next_path(&author.public()), &next).map_err(failed)?;
         Ok(event)
     }
 
@@ -198,7 +200,7 @@ impl Outbox {
         }
         if !renewed.is_empty() {
             let next = author.next_sequence().to_string();
-            durable::replace(&self.next_path(&key.public()), next.as_bytes())
+            durable::replace_line(&self.next_path(&key.public()), &next)
                 .map_err(|source| self.failed(source))?;
         }
         let renewed = renewed.into_iter();
@@ -236,9 +238,7 @@ impl Outbox {
 
     /// A key's queued events, in sequence.
     pub(crate) fn waiting_of(&self, key: &PublicKey) -> Result<Vec<SignedEvent>, OutboxError> {
-        let mut events = self.waiting()?;
-        events.retain(|event| event.body().author == *key);
-        Ok(events)
+        self.read_events(self.files_of(key).map_err(|source| self.failed(source))?)
     }
 
     /// A key's first waiting event. It avoids reading a long backlog once for each event.
@@ -293,15 +293,14 @@ impl Outbox {
 
     /// The next sequence number, as saved when the key last signed here.
     fn next_sequence(&self, key: &PublicKey) -> Option<u64> {
-        let text = retrying::read_to_string(self.next_path(key)).ok()?;
-        text.trim().parse().ok()
+        durable::read_line(&self.next_path(key))?.parse().ok()
     }
 
     /// The highest sequence number of a key that the park has confirmed to this outbox, or 0. A
     /// node that is behind reports a lower one, and signing that again would be double-signing.
-    fn last_recorded(&self, key: &PublicKey) -> u64 {
-        let text = retrying::read_to_string(self.recorded_path(key)).unwrap_or_default();
-        text.trim().parse().unwrap_or(0)
+    pub(crate) fn last_recorded(&self, key: &PublicKey) -> u64 {
+        let text = durable::read_line(&self.recorded_path(key)).unwrap_or_default();
+        text.parse().unwrap_or(0)
     }
 
     fn remember_recorded(&self, event: &SignedEvent) -> Result<(), OutboxError> {
@@ -310,7 +309,7 @@ impl Outbox {
             return Ok(());
         }
         let path = self.recorded_path(&body.author);
-        durable::replace(&path, body.sequence.to_string().as_bytes())
+        durable::replace_line(&path, &body.sequence.to_string())
             .map_err(|source| OutboxError::File { path, source })
     }
 
@@ -352,8 +351,12 @@ impl Outbox {
     /// # Errors
     /// [`OutboxError::File`] and [`OutboxError::NotAnEvent`].
     pub fn waiting(&self) -> Result<Vec<SignedEvent>, OutboxError> {
+        self.read_events(self.files().map_err(|source| self.failed(source))?)
+    }
+
+    fn read_events(&self, paths: Vec<PathBuf>) -> Result<Vec<SignedEvent>, OutboxError> {
         let mut events = Vec::new();
-        for path in self.files().map_err(|source| self.failed(source))? {
+        for path in paths {
             let not_an_event = || OutboxError::NotAnEvent { path: path.clone() };
             let failed = |source| OutboxError::File {
                 path: path.clone(),
@@ -371,12 +374,7 @@ impl Outbox {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
                 bytes => bytes.map_err(failed)?,
             };
-            let event = SignedEvent::parse(&bytes).map_err(|_| not_an_event())?;
-            // Re-signing was interrupted between replacing the file and renaming it.
-            if path != self.path(&event) {
-                retrying::rename(&path, self.path(&event)).map_err(failed)?;
-            }
-            events.push(event);
+            events.push(SignedEvent::parse(&bytes).map_err(|_| not_an_event())?);
         }
         events.sort_by_key(|event| (event.body().author, event.body().sequence));
         Ok(events)
@@ -388,15 +386,17 @@ impl Outbox {
     }
 
     fn sequences(&self, key: &PublicKey) -> io::Result<Vec<u64>> {
-        let prefix = format!("{key}-");
-        let sequence = |path: PathBuf| -> Option<u64> {
-            let name = path.file_name()?.to_str()?;
-            name.strip_prefix(&prefix)?
-                .strip_suffix(".event")?
-                .parse()
-                .ok()
-        };
-        Ok(self.files()?.into_iter().filter_map(sequence).collect())
+        let files = self.files_of(key)?;
+        Ok(files
+            .iter()
+            .filter_map(|path| Some(named(path)?.1))
+            .collect())
+    }
+
+    fn files_of(&self, key: &PublicKey) -> io::Result<Vec<PathBuf>> {
+        let mut files = self.files()?;
+        files.retain(|path| named(path).is_some_and(|(named, _)| named == *key));
+        Ok(files)
     }
 
     fn files(&self) -> io::Result<Vec<PathBuf>> {
@@ -432,6 +432,12 @@ impl Outbox {
             source,
         }
     }
+}
+
+/// The key and the sequence number in a file's name.
+fn named(path: &Path) -> Option<(PublicKey, u64)> {
+    let (key, sequence) = path.file_stem()?.to_str()?.split_once('-')?;
+    key.parse().ok().zip(sequence.parse().ok())
 }
 
 /// The event's outcome if it was recorded, or `None` if another event took its sequence number.

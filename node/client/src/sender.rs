@@ -4,9 +4,11 @@
 //! outage or a power cut loses nothing. An event whose sequence number another computer has used
 //! meanwhile can never be recorded, so its action is signed again with a new number.
 
+mod gap;
+
 use crate::api::EventOutcome;
 use crate::client::{Client, ClientError, Outcome, Refusal};
-use crate::outbox::{Outbox, OutboxError};
+use crate::outbox::{Damaged, Outbox, OutboxError};
 use crate::receipts::Receipts;
 use std::io;
 use std::path::PathBuf;
@@ -14,7 +16,7 @@ use std::time::{Duration, Instant};
 use tr::tr;
 use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::hash::Hash;
-use wattle_formats::keys::SigningKey;
+use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_market::interval::Timestamp;
 
 /// How long the first submission waits for a commit before [`Progress::Slow`] is reported.
@@ -54,6 +56,10 @@ pub enum Progress<'e> {
     SignedAgain(&'e SignedEvent),
     /// The node returned a receipt that is malformed or belongs to another event.
     NoReceipt(&'e SignedEvent),
+    /// A stored event was damaged, and has been set aside.
+    Damaged(&'e Damaged),
+    /// The park has lost this event after confirming it, so it is sent again.
+    Lost(&'e SignedEvent),
 }
 
 /// A committed event and its outcome.
@@ -77,6 +83,14 @@ pub enum SendError {
     Pending {
         /// The timeout that expired.
         waited: Duration,
+    },
+    /// The park has lost events that it had confirmed, and they cannot simply be sent again.
+    #[error("{}", tr!("the park has lost this key's submissions {0} to {1}, although it had confirmed them", first, last))]
+    Lost {
+        /// The first one's sequence number.
+        first: u64,
+        /// The last one's.
+        last: u64,
     },
     /// The receipt cannot be saved.
     #[error("{}", tr!("cannot save a receipt in {0}; check the directory and its permissions", folder.display()))]
@@ -167,6 +181,7 @@ impl<'a> Sender<'a> {
         let turn = self
             .outbox
             .acquire_send_lock(&key.public(), self.patience)?;
+        self.check_outbox(&key.public())?;
         if let Some(kept) = self.kept_event(key, &action)? {
             self.report_progress(&Progress::Repeated(&kept));
             turn.as_ref().ok_or_else(|| self.pending())?;
@@ -254,7 +269,15 @@ impl<'a> Sender<'a> {
             .outbox
             .acquire_send_lock(&key.public(), self.patience)?
             .ok_or_else(|| self.pending())?;
+        self.check_outbox(&key.public())?;
         self.outbox.collect(self.client, (self.park, key), false)?;
+        Ok(())
+    }
+
+    fn check_outbox(&self, key: &PublicKey) -> Result<(), SendError> {
+        for damaged in self.outbox.check(self.park, Some(key))? {
+            self.report_progress(&Progress::Damaged(&damaged));
+        }
         Ok(())
     }
 
@@ -276,14 +299,17 @@ impl<'a> Sender<'a> {
             .outbox
             .acquire_send_lock(&key.public(), self.patience)?
         {
-            Some(_turn) => self.send_queue(key, None).map(|_| ()),
+            Some(_turn) => {
+                self.check_outbox(&key.public())?;
+                self.send_queue(key, None).map(|_| ())
+            }
             None => Err(self.pending()),
         }
     }
 
-    /// Sends an already signed event until it has an outcome or the timeout expires. If it or its
-    /// successors must be signed again, it stays queued for [`Sender::send_waiting`]. Its
-    /// successors must not be sent before then.
+    /// Sends an already signed event until it has an outcome or the timeout expires. If it must be
+    /// signed again, it stays queued for [`Sender::send_waiting`]. After any other rejection, its
+    /// successors may need [`Sender::fill_gap`].
     ///
     /// # Errors
     /// [`SendError`].
@@ -305,10 +331,8 @@ impl<'a> Sender<'a> {
                 outcome,
             }),
             Err(error) => {
-                let needs_key =
-                    |refusal: &Refusal| refusal.is_overtaken() || refusal.leaves_a_gap();
-                let refusal = error.refusal().filter(|refusal| refusal.is_final());
-                if refusal.is_some_and(|refusal| !needs_key(refusal)) {
+                let refusal = error.refusal();
+                if refusal.is_some_and(|refusal| refusal.is_final() && !refusal.is_overtaken()) {
                     self.outbox.remove(event)?;
                 }
                 Err(error)
@@ -325,13 +349,11 @@ impl<'a> Sender<'a> {
     ) -> Result<Option<Sent>, SendError> {
         let mut overtaken = 0;
         self.requeue(key)?;
-        // This also completes any re-signing that a power cut interrupted.
-        let first = self.outbox.waiting_of(&key.public())?.into_iter().next();
-        let mut listed = Some(first);
-        while let Some(event) = listed
-            .take()
-            .map_or_else(|| self.outbox.first_of(&key.public()), Ok)?
-        {
+        let mut unblocked = None;
+        while let Some(event) = self.outbox.first_of(&key.public())? {
+            if self.follows_damage(&event)? {
+                self.close_gap(key, &event)?;
+            }
             let is_wanted = wanted.as_ref() == Some(&event);
             if !is_wanted && overtaken == 0 {
                 self.report_progress(&Progress::Earlier(&event));
@@ -350,6 +372,12 @@ impl<'a> Sender<'a> {
                 }
                 Err(error) => error,
             };
+            // A node keeps an event for as long as its key's earlier ones are missing.
+            let may_be_early = matches!(error, SendError::Pending { .. })
+                && unblocked.replace(event.hash()) != Some(event.hash());
+            if may_be_early && self.close_gap(key, &event)? {
+                continue;
+            }
             let Some(refusal) = error.refusal().filter(|refusal| refusal.is_final()) else {
                 return Err(error);
             };
@@ -364,7 +392,7 @@ impl<'a> Sender<'a> {
             // After a sequence conflict, re-sign this event too. Otherwise only its successors may
             // need new numbers, to close the gap.
             let from = event.body().sequence + u64::from(!is_overtaken);
-            let renewed = if is_overtaken || refusal.leaves_a_gap() {
+            let renewed = if is_overtaken || self.has_stranded_successors(&event)? {
                 self.outbox.renew(self.client, (self.park, key), from)?
             } else {
                 Vec::new()

@@ -77,3 +77,6 @@ impl Problem {
 /// The name of a problem whose response has a `Retry-After` header, because the node is overloaded
 /// with reads.
 pub const OVERLOADED: &str = "overloaded";
+
+/// The name of the problem with which a node refuses to answer from a damaged file.
+pub const DAMAGED: &str = "damaged";

@@ -1,7 +1,7 @@
 //! Client errors, and which of them allow failover.
 
 use super::Proxy;
-use crate::api::{OVERLOADED, Problem, TLS_ONLY};
+use crate::api::{DAMAGED, OVERLOADED, Problem, TLS_ONLY};
 use crate::trust::describe_tls_error;
 use crate::version::Version;
 use tr::tr;
@@ -104,7 +104,9 @@ impl ClientError {
     /// Whether the failure is specific to one node, so that a retry or another node may succeed.
     pub fn is_node_specific(&self) -> bool {
         match self {
-            ClientError::Problem(problem) => is_node_fault(problem.status),
+            ClientError::Problem(problem) => {
+                problem.name == DAMAGED || is_node_fault(problem.status)
+            }
             _ => false,
         }
     }
@@ -158,12 +160,6 @@ impl Refusal {
         let rules = [Rejection::SequenceUsed, Rejection::WrongSequence];
         rules.iter().any(|rule| rule.code() == self.code)
     }
-
-    /// Whether the sequence number stays unused, so that the key's next event must take it.
-    pub(crate) fn leaves_a_gap(&self) -> bool {
-        let rules = [Rejection::MalformedEvent, Rejection::NodesTooOld];
-        rules.iter().any(|rule| rule.code() == self.code)
-    }
 }
 
 /// One node's failure, classified by whether to try another node.
@@ -209,6 +205,9 @@ impl Failure {
             (None, 429) => Failure::Elsewhere(ClientError::Busy { detail }),
             (None, 503) if problem.name == OVERLOADED => {
                 Failure::Elsewhere(ClientError::Busy { detail })
+            }
+            (None, 503) if problem.name == DAMAGED => {
+                Failure::Elsewhere(ClientError::Problem(Box::new(problem)))
             }
             (None, 503) => Failure::Elsewhere(ClientError::NoQuorum { detail }),
             (None, 507) => Failure::Final(ClientError::Full {

@@ -3,7 +3,6 @@
 use super::error::Failure;
 use super::{Client, ClientError};
 use crate::durable;
-use crate::retrying;
 use std::path::{Path, PathBuf};
 use tr::tr;
 use wattle_formats::hash::Hash;
@@ -22,7 +21,7 @@ impl Client {
     pub fn follow_restores(&self, park: Hash, folder: &Path) {
         let file = folder.join("restored");
         let prefix = format!("{park}:");
-        let text = retrying::read_to_string(&file).unwrap_or_default();
+        let text = durable::read_line(&file).unwrap_or_default();
         let sequence = parse(&text, &prefix).max(self.restored());
         self.fence.replace(Some(Fence {
             prefix,
@@ -57,7 +56,7 @@ impl Client {
             fence.sequence = sequence;
             // A read-only directory must not prevent reading from the park.
             let _ = fence.file.parent().map(durable::create_folder);
-            let _ = durable::replace(&fence.file, header.as_bytes());
+            let _ = durable::replace_line(&fence.file, header);
         }
         Ok(())
     }

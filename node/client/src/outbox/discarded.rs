@@ -50,10 +50,9 @@ impl Outbox {
     /// # Errors
     /// If the list cannot be read.
     pub fn discarded(&self) -> Result<Vec<Discarded>, OutboxError> {
-        let keys = names::<PublicKey>(&self.folder.join("discarded"));
-        let all = keys.and_then(|keys| keys.iter().map(|key| self.listed(key)).collect());
-        let all: Vec<Vec<Discarded>> = all.map_err(|error| self.failed(error))?;
-        let mut all = all.concat();
+        let files = self.discarded_files();
+        let all = files.and_then(|files| files.iter().map(|(.., path)| read(path)).collect());
+        let mut all: Vec<Discarded> = all.map_err(|error| self.failed(error))?;
         all.sort_by_key(|it| (it.entry.unwrap_or(u64::MAX), it.event.body().issued_at));
         Ok(all)
     }
@@ -113,21 +112,10 @@ impl Outbox {
     /// Removes the listed event that a recorded one repeats, even if it was entered by hand.
     pub(super) fn note_restored(&self, event: &SignedEvent, entry: u64) -> io::Result<()> {
         let new = event.body();
-        let repeats = |old: &Discarded| {
-            let is_same_date = old.event.body().issued_at == new.issued_at;
-            let old = old.event.body();
-            let is_wrapped = matches!(&new.action, Action::Backdate { reason, .. }
-                if old.action.clone().backdate(reason) == new.action);
-            old.action == new.action
-                || is_wrapped
-                || is_same_date
-                    && without_entry_and_sequence_numbers(&old.action)
-                        == without_entry_and_sequence_numbers(&new.action)
-        };
         let folder = self.folder.join("discarded").join(new.author.to_string());
         for sequence in names::<u64>(&folder)? {
             let old = read(&folder.join(sequence.to_string()))?;
-            if repeats(&old) {
+            if repeats(event, &old.event) {
                 let mut known = self.renumbered();
                 known.push(EventRenumbering {
                     key: new.author,
@@ -141,12 +129,17 @@ impl Outbox {
         Ok(())
     }
 
-    fn listed(&self, key: &PublicKey) -> io::Result<Vec<Discarded>> {
-        let folder = self.folder.join("discarded").join(key.to_string());
-        let sequences = names::<u64>(&folder)?.into_iter();
-        sequences
-            .map(|sequence| read(&folder.join(sequence.to_string())))
-            .collect()
+    /// The file of each listed event, with its key and its sequence number.
+    pub(super) fn discarded_files(&self) -> io::Result<Vec<(PublicKey, u64, PathBuf)>> {
+        let mut files = Vec::new();
+        for key in names::<PublicKey>(&self.folder.join("discarded"))? {
+            let folder = self.folder.join("discarded").join(key.to_string());
+            let sequences = names::<u64>(&folder)?.into_iter();
+            files.extend(
+                sequences.map(|sequence| (key, sequence, folder.join(sequence.to_string()))),
+            );
+        }
+        Ok(files)
     }
 
     fn listing(&self, event: &SignedEvent) -> PathBuf {
@@ -165,7 +158,22 @@ impl Outbox {
     }
 }
 
-fn read(path: &std::path::Path) -> io::Result<Discarded> {
+/// Whether an event does what an older one did, because it was signed or entered again.
+pub fn repeats(new: &SignedEvent, old: &SignedEvent) -> bool {
+    let new = new.body();
+    let old = old.body();
+    let is_wrapped = || {
+        matches!(&new.action, Action::Backdate { reason, .. }
+            if old.action.clone().backdate(reason) == new.action)
+    };
+    old.action == new.action
+        || is_wrapped()
+        || old.issued_at == new.issued_at
+            && without_entry_and_sequence_numbers(&old.action)
+                == without_entry_and_sequence_numbers(&new.action)
+}
+
+pub(super) fn read(path: &std::path::Path) -> io::Result<Discarded> {
     let DiscardedRecord {
         event,
         entry,

@@ -6,7 +6,7 @@
 //! go back into the outbox unchanged. The park rejects their sequence numbers, and the sender signs
 //! them again as for any such rejection.
 
-use super::{Discarded, Outbox, OutboxError};
+use super::{Discarded, Outbox, OutboxError, repeats};
 use crate::api::{EventOutcome, Skipped};
 use crate::retrying;
 use crate::{Client, ClientError, Credentials, durable};
@@ -18,6 +18,7 @@ use wattle_formats::event::{Action, OrderId, SignedEvent};
 use wattle_formats::hash::Hash;
 use wattle_formats::hex;
 use wattle_formats::keys::{PublicKey, SigningKey};
+use wattle_formats::nodes::NodeStanding;
 use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::Timestamp;
@@ -97,9 +98,10 @@ impl Outbox {
         let (Ok(status), Ok(journal)) = (client.key(key), read(&self.journal(key))) else {
             return true;
         };
-        let mut sequences = journal.events.iter().map(|event| event.body().sequence);
         let handled = self.handled(key);
-        sequences.any(|it| Skipped::any(&status.skipped, it) && !Skipped::any(&handled, it))
+        journal
+            .sequences()
+            .any(|it| Skipped::any(&status.skipped, it) && !Skipped::any(&handled, it))
     }
 
     fn needs_recovery(&self, client: &Client, key: &PublicKey) -> bool {
@@ -143,15 +145,30 @@ impl Outbox {
         let handled = self.handled(&public);
         let is_in =
             |ranges: &[Skipped], event: &SignedEvent| Skipped::any(ranges, event.body().sequence);
+        let journal = read(&folder).map_err(failed)?;
+        let mut unreadable = BTreeSet::from_iter(journal.sequences());
         let Journal {
             events,
             entries,
             unrepeatable,
-        } = read(&folder).map_err(failed)?;
+        } = journal;
         let (mut lost, kept): (Vec<_>, Vec<_>) = events
             .into_iter()
             .partition(|event| is_in(&status.skipped, event));
         lost.retain(|event| !is_in(&handled, event) && event.verify(&park).is_ok());
+
+        let unconfirmed = self.waiting_of(&public)?;
+        for event in lost.iter().chain(&unconfirmed) {
+            unreadable.remove(&event.body().sequence);
+        }
+        for sequence in unreadable {
+            if Skipped::any(&status.skipped, sequence) && !Skipped::any(&handled, sequence) {
+                self.list_unreadable(public, sequence).map_err(failed)?;
+            }
+        }
+
+        // If `handled` is damaged, the journal itself shows what was already signed again.
+        lost.retain(|old| !kept.iter().any(|new| is_renewal(new, old)));
         // A second restore, from a newer backup, brings back the originals of what was resent.
         for original in kept.iter().filter(|event| is_in(&handled, event)) {
             if let Some(copy) = lost
@@ -161,7 +178,7 @@ impl Outbox {
                 lost.remove(copy);
             }
         }
-        let unconfirmed = self.waiting_of(&public)?.into_iter();
+        let unconfirmed = unconfirmed.into_iter();
         lost.extend(unconfirmed.filter(|event| is_in(&status.skipped, event)));
         lost.sort_by_key(|event| event.body().sequence);
         lost.dedup_by_key(|event| event.body().sequence);
@@ -176,13 +193,17 @@ impl Outbox {
         let is_listed = !(should_queue && matches!(status.role, Role::Meter(_)));
         for event in lost {
             let sequence = event.body().sequence;
-            let is_repeatable = status.revoked.is_none() && !unrepeatable.contains(&sequence);
-            if is_repeatable && is_reentered(&reader, &event, &kept, &mut matched)? {
+            let is_repeatable = status.revoked.is_none()
+                && !unrepeatable.contains(&sequence)
+                && !depends_on_its_moment(&event.body().action);
+            if is_removal(&event.body().action)
+                || is_repeatable && is_reentered(&reader, &event, &kept, &mut matched)?
+            {
                 self.remove(&event)?;
                 continue;
             }
             if is_listed {
-                let entry = entries.get(&sequence).copied();
+                let entry = entries.get(&sequence).copied().flatten();
                 self.list(&Discarded {
                     event: event.clone(),
                     entry,
@@ -201,6 +222,28 @@ impl Outbox {
         durable::create_folder(&folder).map_err(failed)?;
         durable::replace(&folder.join("handled"), &ranges).map_err(failed)?;
         Ok(queued)
+    }
+
+    /// What the park has confirmed under a key's sequence number: `None` if that had no effect, and
+    /// `Some(None)` if it cannot simply be sent again.
+    pub(crate) fn confirmed(
+        &self,
+        park: Hash,
+        key: &PublicKey,
+        sequence: u64,
+    ) -> Result<Option<Option<SignedEvent>>, OutboxError> {
+        let journal = read(&self.journal(key)).map_err(|error| self.failed(error))?;
+        if journal.sequences().all(|other| other != sequence) {
+            return Ok(None);
+        }
+
+        let is_repeatable = !journal.unrepeatable.contains(&sequence);
+        Ok(Some(journal.events.into_iter().find(|event| {
+            event.body().sequence == sequence
+                && is_repeatable
+                && !needs_new_decision(&event.body().action)
+                && event.verify(&park).is_ok()
+        })))
     }
 
     fn journal(&self, key: &PublicKey) -> PathBuf {
@@ -267,15 +310,33 @@ fn needs_new_decision(action: &Action) -> bool {
     )
 }
 
+fn is_renewal(new: &SignedEvent, old: &SignedEvent) -> bool {
+    new.body().sequence > old.body().sequence
+        && new.body().issued_at == old.body().issued_at
+        && repeats(new, old)
+}
+
+/// A restore removes every former node, and its own may have taken that ID.
+fn is_removal(action: &Action) -> bool {
+    matches!(action, Action::SetNodeStanding { standing, .. } if *standing == NodeStanding::Removed)
+}
+
+/// Whether it depends on the membership, the ledger or the order book at the time of signing.
+fn depends_on_its_moment(action: &Action) -> bool {
+    matches!(
+        action,
+        Action::RegisterNode(_)
+            | Action::SetNodeStanding { .. }
+            | Action::RecordCheckpoint { .. }
+            | Action::Recovery(_)
+            | Action::PlaceImmediate(_)
+    )
+}
+
 fn is_worth_resending(action: &Action, outcome: &EventOutcome) -> bool {
     let has = |code| outcome.items.iter().any(|item| item.code == code);
     match action {
-        // These depend on the membership, ledger or order book at the time of signing.
-        Action::RegisterNode(_)
-        | Action::SetNodeStanding { .. }
-        | Action::RecordCheckpoint { .. }
-        | Action::Recovery(_)
-        | Action::PlaceImmediate(_) => false,
+        _ if depends_on_its_moment(action) => false,
         // Repeating an item of these has no effect, unless it is what froze the key.
         Action::SubmitReadings(_)
         | Action::SubmitBillingReads(_)
@@ -355,8 +416,16 @@ fn append(folder: &Path, event: &SignedEvent, entry: u64, is_repeatable: bool) -
 #[derive(Default)]
 struct Journal {
     events: Vec<SignedEvent>,
-    entries: BTreeMap<u64, u64>,
+    entries: BTreeMap<u64, Option<u64>>,
     unrepeatable: BTreeSet<u64>,
+}
+
+impl Journal {
+    /// Each event states its number on two lines, so damage to one of them cannot hide it.
+    fn sequences(&self) -> impl Iterator<Item = u64> {
+        let of_events = self.events.iter().map(|event| event.body().sequence);
+        of_events.chain(self.entries.keys().copied())
+    }
 }
 
 fn read(folder: &Path) -> io::Result<Journal> {
@@ -367,9 +436,9 @@ fn read(folder: &Path) -> io::Result<Journal> {
             if let Some((sequence, entry)) =
                 line.strip_prefix('@').and_then(|it| it.split_once(' '))
             {
-                journal
-                    .entries
-                    .extend(sequence.parse::<u64>().ok().zip(entry.parse::<u64>().ok()));
+                let sequence = sequence.parse::<u64>().ok();
+                let entry = sequence.map(|sequence| (sequence, entry.parse().ok()));
+                journal.entries.extend(entry);
             } else if let Some(event) = parse(line.trim_start_matches('!')) {
                 journal
                     .unrepeatable

@@ -57,7 +57,7 @@ impl Outbox {
     }
 
     /// The copies are stored as queued events are.
-    fn copies(&self) -> Outbox {
+    pub(super) fn copies(&self) -> Outbox {
         let folder = self.folder.join("unreported");
         Outbox { folder }
     }
