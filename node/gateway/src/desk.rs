@@ -212,6 +212,13 @@ impl Uplink {
         if is_stale {
             self.learn_addresses()?;
         }
+        for damaged in self.outbox.check(self.nodes.park, None)? {
+            tracing::warn!(
+                key = %damaged.key,
+                sequence = damaged.sequence,
+                "set a damaged queued event aside; check the disk"
+            );
+        }
         let waiting = self.outbox.waiting()?;
         let mut waiting: BTreeSet<PublicKey> = waiting.iter().map(|e| e.body().author).collect();
         // New readings are validated against the ledger, so discarded ones must return first.

@@ -84,8 +84,8 @@ impl Gateway {
             let key = key.with_context(|| {
                 let folder = shown::path(folder);
                 format!(
-                    "meter {id} has no usable key; create one: wattle --data-dir {folder} key \
-                     new --meter {id}"
+                    "meter {id} has no usable key; move a damaged one away, and create one: wattle \
+                     --data-dir {folder} key new --meter {id}"
                 )
             })?;
             let mut meter = Meter::open(&folder.join(METERS_FOLDER), (id, &device.at), key)?;
@@ -320,9 +320,9 @@ impl Submitter {
             if file.exists() {
                 let genesis = Genesis::parse(&fs::read(&file)?);
                 let name = file.display();
-                return Ok(Some(
-                    genesis.with_context(|| format!("{name} is not a valid genesis file"))?,
-                ));
+                return Ok(Some(genesis.with_context(|| {
+                    format!("{name} is not a valid genesis file; copy it from a node")
+                })?));
             }
             match client.discover() {
                 Ok(genesis) => durable::create(&file, genesis.signed())?,

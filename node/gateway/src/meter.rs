@@ -22,7 +22,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use wattle_client::api::HELD_NOTICE;
-use wattle_client::durable;
+use wattle_client::{checked, durable};
 use wattle_devices::{Basis, BillingRegisters, Register};
 use wattle_formats::event::Reading;
 use wattle_formats::keys::{PublicKey, SigningKey};
@@ -91,7 +91,7 @@ impl MeterState {
         let file = MeterState::file(data_dir, meter);
         let kept = match std::fs::read(&file) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            bytes => bytes.and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)),
+            bytes => bytes.and_then(|bytes| checked::from_json(&bytes).map(Some)),
         };
         kept.with_context(|| tr::tr!("cannot read {}", file.display()))
     }
@@ -312,15 +312,20 @@ impl Meter {
             reads: BTreeMap::new(),
         };
         let kept = match std::fs::read(&file) {
-            Ok(bytes) => {
-                let kept: MeterState =
-                    serde_json::from_slice(&bytes).map_err(|e| failed(e.into()))?;
-                if kept.key == key.public() {
-                    kept
-                } else {
+            Ok(bytes) => match checked::from_json::<MeterState>(&bytes) {
+                Ok(kept) if kept.key == key.public() => kept,
+                Ok(_) => new(),
+                // The device's register is cumulative, so only the timing of its energy is lost.
+                Err(error) => {
+                    std::fs::rename(&file, file.with_extension("damaged")).map_err(failed)?;
+                    tracing::error!(
+                        file = %file.display(),
+                        %error,
+                        "a meter's state is damaged, so its unsent intervals are estimated; check the disk"
+                    );
                     new()
                 }
-            }
+            },
             Err(error) if error.kind() == io::ErrorKind::NotFound => new(),
             Err(error) => return Err(failed(error)),
         };
@@ -569,7 +574,7 @@ impl Meter {
 
     pub(crate) fn save(&mut self) -> Result<(), MeterError> {
         if self.is_dirty {
-            let text = serde_json::to_vec(&self.kept).map_err(io::Error::from);
+            let text = checked::to_json(&self.kept);
             let written = text.and_then(|text| durable::replace(&self.file, &text));
             written.map_err(|source| MeterError::File {
                 file: self.file.clone(),
