@@ -3,6 +3,7 @@
 mod allocator;
 mod exit;
 mod log;
+mod unsealed;
 
 pub use allocator::tune_allocator;
 
@@ -91,6 +92,9 @@ enum Command {
         )]
         #[arg(value_parser = clap::value_parser!(u32).range(1..))]
         stall_timeout: u32,
+        /// Only save the stopped node's unsealed entries, for `wattle node join`
+        #[arg(long, hide = true)]
+        save_unsealed: bool,
     },
     /// Prepare a new node to continue a park from a backup or an export.
     ///
@@ -142,6 +146,11 @@ pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>
     wattle_pages::enable_translation();
     panics::install_hook();
     let result = match arguments.command {
+        Command::Run {
+            config,
+            save_unsealed: true,
+            ..
+        } => unsealed::save(&config),
         Command::Run {
             config,
             stall_timeout,
@@ -438,28 +447,7 @@ fn recover(config: &Config, clock: SharedClock) -> anyhow::Result<EventLoop> {
     };
     let mut replayed: Result<(), LoopError> = Ok(());
     let mut replica = Replica::streaming(
-        ReplicaConfig {
-            editions: EDITIONS,
-            genesis: config.genesis.clone(),
-            node: config.record.id,
-            keys: NodeKeys {
-                batch: config.secrets.batch.clone(),
-                log: config.secrets.log.clone(),
-                cosigner: config.secrets.cosigner.clone(),
-                receipt: config.secrets.receipt.clone(),
-            },
-            registration: config.registration.clone(),
-            election_ticks: config.raft.election_ticks,
-            heartbeat_ticks: config.raft.heartbeat_ticks,
-            seed,
-            clock_ahead_max_ms: config
-                .raft
-                .clock_ahead_max_ms
-                .saturating_mul(u64::from(speed)),
-            promise_ms: config.raft.promise_ms.saturating_mul(u64::from(speed)),
-            window_bytes_max: config.raft.window_bytes_max,
-            snapshots: config.raft.snapshot_rule(),
-        },
+        replica_config(config, speed, seed),
         durable,
         loaded,
         |first, leaves| {
@@ -482,6 +470,9 @@ fn recover(config: &Config, clock: SharedClock) -> anyhow::Result<EventLoop> {
         None => scrub::open_index(config, &history, Some(replica.ledger()))?,
     };
     refuse_removed(&replica)?;
+    if replica.ledger().members().membership().voters == [config.record.id] {
+        memory::check_backup(&config.data_dir, replica.last_entry().index)?;
+    }
     let leaves = replica.ledger().size();
     let tick = Duration::from_millis(config.raft.tick_ms);
     let mut event_loop = EventLoop::new(
@@ -507,6 +498,31 @@ fn recover(config: &Config, clock: SharedClock) -> anyhow::Result<EventLoop> {
         "recovered"
     );
     Ok(event_loop)
+}
+
+fn replica_config(config: &Config, speed: u32, seed: u64) -> ReplicaConfig {
+    ReplicaConfig {
+        editions: EDITIONS,
+        genesis: config.genesis.clone(),
+        node: config.record.id,
+        keys: NodeKeys {
+            batch: config.secrets.batch.clone(),
+            log: config.secrets.log.clone(),
+            cosigner: config.secrets.cosigner.clone(),
+            receipt: config.secrets.receipt.clone(),
+        },
+        registration: config.registration.clone(),
+        election_ticks: config.raft.election_ticks,
+        heartbeat_ticks: config.raft.heartbeat_ticks,
+        seed,
+        clock_ahead_max_ms: config
+            .raft
+            .clock_ahead_max_ms
+            .saturating_mul(u64::from(speed)),
+        promise_ms: config.raft.promise_ms.saturating_mul(u64::from(speed)),
+        window_bytes_max: config.raft.window_bytes_max,
+        snapshots: config.raft.snapshot_rule(),
+    }
 }
 
 fn random_number() -> anyhow::Result<u64> {

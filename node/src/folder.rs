@@ -118,6 +118,15 @@ pub(crate) fn is_damage(error: &io::Error) -> bool {
     Errno::from_io_error(error).is_some_and(|errno| !OTHERS.contains(&errno))
 }
 
+/// Whether a file is missing, cut short, unreadable or wrong. A lack of descriptors or memory
+/// passes.
+pub(crate) fn is_lasting(error: &io::Error) -> bool {
+    use io::ErrorKind::{InvalidData, InvalidInput, NotFound, PermissionDenied, UnexpectedEof};
+
+    let is_of_content = matches!(error.kind(), InvalidData | InvalidInput | UnexpectedEof);
+    is_of_content || matches!(error.kind(), NotFound | PermissionDenied) || is_damage(error)
+}
+
 /// Renames a damaged file, so that it can be inspected but is never used. A missing file is not an
 /// error.
 pub(crate) fn set_aside(path: &Path) -> io::Result<()> {

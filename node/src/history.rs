@@ -9,7 +9,6 @@
 //! then.
 
 mod backup;
-mod leaf;
 mod months;
 mod partials;
 mod piece;
@@ -19,7 +18,7 @@ mod replay;
 mod storage;
 
 pub use reader::HistoryReader;
-pub(crate) use repair::Repairs;
+pub(crate) use repair::{Repairs, Suspects};
 pub(crate) use replay::FullFiles;
 pub(crate) use storage::BundleStorage;
 
@@ -57,6 +56,8 @@ pub struct History {
     months: MonthEnds,
     storage: BundleStorage,
     repairs: Repairs,
+    suspects: Suspects,
+    reader: HistoryReader,
 }
 
 /// A history error, which stops the node.
@@ -118,11 +119,7 @@ impl HistoryError {
     /// A file that is denied or does not unpack counts as damaged. A lack of descriptors or memory
     /// does not, because it passes.
     fn unread(path: PathBuf, source: io::Error) -> HistoryError {
-        let is_lasting = matches!(
-            source.kind(),
-            io::ErrorKind::PermissionDenied | io::ErrorKind::InvalidData
-        );
-        if is_lasting || folder::is_damage(&source) {
+        if folder::is_lasting(&source) {
             HistoryError::Damaged {
                 path,
                 source: Some(source),
@@ -186,6 +183,8 @@ impl History {
             storage: BundleStorage::from_environment()
                 .map_err(|error| failed(io::Error::other(error)))?,
             repairs: Repairs::default(),
+            suspects: Suspects::default(),
+            reader: HistoryReader::new(folder),
         })
     }
 
@@ -290,6 +289,7 @@ impl History {
         folder::write_durably(&retained, note.as_bytes()).map_err(failed(retained))?;
         let latest = self.folder.join("checkpoint");
         folder::write_whole(&latest, note.as_bytes()).map_err(failed(latest))?;
+        *self.reader.published() = Some(note.to_owned());
         if size != self.published {
             for path in self.partials.publish(size, bytes) {
                 self.remove_partial(&path);
@@ -381,7 +381,7 @@ impl History {
 
     /// A reader for the history's files that is independent of the writer.
     pub fn reader(&self) -> HistoryReader {
-        HistoryReader::new(&self.folder)
+        self.reader.clone()
     }
 
     /// Writes the partial files for `size` and returns their total length. One that derives from a
@@ -422,7 +422,7 @@ impl History {
             .full()
             .expect("a tile that was filled is within the bounds of a log");
         let source = self.folder.join(full.to_string());
-        let bytes = self.read(&full)?;
+        let bytes = replay::read(&self.folder, &full)?;
         bytes
             .and_then(|bytes| truncate(bytes, path))
             .ok_or_else(|| HistoryError::damaged(source))

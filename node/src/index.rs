@@ -11,11 +11,13 @@
 mod cursor;
 mod events;
 mod offsets;
+mod open;
 mod result;
 mod row;
 mod run;
 mod runs;
 mod segment;
+mod table;
 
 pub(crate) use cursor::Seals;
 pub use cursor::{Days, IntervalCursor, LeafCursor};
@@ -23,12 +25,10 @@ use events::{accepted_record, changes_bills, is_input, is_routine};
 pub(crate) use events::{record_in, reference};
 pub(crate) use offsets::Offsets;
 
-use crate::folder;
-use crate::history::{History, HistoryError};
-use offsets::BUNDLE_LEAVES;
+use crate::history::HistoryError;
+use offsets::{BUNDLE_LEAVES, StoredLeaf};
 use result::Outcome;
-use row::{Kind, Span, hash_key, key, month_of_key, seal_key, when_of};
-use run::Run;
+use row::{Kind, Span, hash_key, key, seal_key};
 use runs::{Runs, SEGMENT_LEAVES};
 use segment::Segment;
 use std::io;
@@ -66,8 +66,8 @@ pub struct Index {
     /// The records for everyone, by entry.
     public_records: Map<u64, (PublicKey, Record)>,
     leaves: u64,
-    /// Where each leaf of the open bundle ends.
-    ends: [u32; BUNDLE_LEAVES],
+    /// The leaves of the open bundle.
+    stored: [StoredLeaf; BUNDLE_LEAVES],
     /// The number of entries up to the last event that was not routine.
     revised: u64,
     /// The number of entries up to the office's last change to an input of the bills.
@@ -119,14 +119,6 @@ pub enum IndexError {
         #[source]
         source: io::Error,
     },
-    /// A file was corrupt and has been removed.
-    #[error(
-        "damaged index file {path} was removed; check the disk and restart the node to rebuild it"
-    )]
-    Damaged {
-        /// The file.
-        path: PathBuf,
-    },
     /// The history cannot be read.
     #[error(transparent)]
     History(#[from] HistoryError),
@@ -153,68 +145,6 @@ fn utc_offset(entry: &Entry) -> Option<i16> {
 }
 
 impl Index {
-    /// Opens the index in a directory, and rebuilds any missing part from the history.
-    ///
-    /// # Errors
-    /// Any [`IndexError`].
-    pub fn open(folder: &Path, history: &History) -> Result<Index, IndexError> {
-        let mut runs = Runs::open(folder)?;
-        let mut last_of = months(&runs);
-        if last_of.as_ref().is_err_and(folder::is_damage) {
-            // The check removes the damaged file, which is then rebuilt.
-            for file in runs.files() {
-                let _ = runs::check(&file);
-            }
-            runs = Runs::open(folder)?;
-            last_of = months(&runs);
-        }
-        // The genesis may still have to be appended or repaired.
-        let genesis = (history.size() > 0).then(|| history.entry(0).ok()?);
-        let offset = genesis
-            .flatten()
-            .and_then(|bytes| utc_offset(&Entry::decode(&bytes).ok()?));
-        let mut index = Index {
-            open: Segment::from(runs.end()),
-            runs,
-            last_of: last_of.map_err(|source| IndexError::file(folder, source))?,
-            utc_offset_minutes: offset.unwrap_or_default(),
-            time: Timestamp(0),
-            state_root: None,
-            last_seal: None,
-            last_event: Vec::new(),
-            public_records: Map::new(),
-            leaves: 0,
-            ends: [0; BUNDLE_LEAVES],
-            revised: 0,
-            office_changed: 0,
-            has_traffic: false,
-        };
-        let lacking = index.runs.end().min(history.size());
-        index.leaves = history.seal_before(lacking)?;
-        let size = history.size();
-        let read = history.read_again(index.leaves, |first, leaves| index.append(first, leaves));
-        if let Err(error) = read {
-            index.runs.close();
-            return Err(error);
-        }
-        assert_eq!(index.leaves, size, "the history was read to its end");
-        let public = index.find(RecordTag::Public.span(0)).leaves();
-        for place in public.map_err(|source| IndexError::file(folder, source))? {
-            if !index.public_records.contains_key(&place) {
-                // The node must be able to start in order to repair a damaged bundle.
-                let leaf = history.entry(place).unwrap_or_else(|error| {
-                    tracing::warn!(%error, place, "a tariff record is unreadable until the next start");
-                    None
-                });
-                let record = leaf.as_deref().and_then(events::signed_record_in);
-                index
-                    .public_records
-                    .extend(record.map(|record| (place, record)));
-            }
-        }
-        Ok(index)
-    }
-
     /// Indexes leaves, starting at position `first`.
     ///
     /// # Errors
@@ -428,10 +358,10 @@ impl Index {
     }
 
     /// The time of the first seal beyond `size`. Files are searched only if nothing has been sealed
-    /// for a long time, and unreadable ones are skipped.
+    /// for a long time. Damage there raises its fault, and leaves the time unknown.
     pub(crate) fn seal_after(&self, size: u64) -> Option<Timestamp> {
         self.last_seal.filter(|last| *last > size)?;
-        self.seals(size).after(size)
+        self.seals(size).after(size).ok()?
     }
 
     /// The seals beyond a size.
@@ -460,11 +390,6 @@ impl Index {
     /// A draft of fewer entries is wrong, and not merely behind.
     pub(crate) fn office_changed(&self) -> u64 {
         self.office_changed
-    }
-
-    /// Files whose digest the scrub compares.
-    pub(crate) fn files(&self) -> Vec<IndexFile> {
-        self.runs.files().into_iter().map(IndexFile).collect()
     }
 
     fn find(&self, span: Span) -> LeafCursor {
@@ -513,10 +438,10 @@ impl Index {
 
     fn take_offset(&mut self, leaf: &[u8], place: u64) {
         let within = (place % BUNDLE_LEAVES as u64) as usize;
-        let start = within.checked_sub(1).map_or(0, |before| self.ends[before]);
-        self.ends[within] = start + (size_of::<u16>() + leaf.len()) as u32;
+        let before = within.checked_sub(1).map(|before| self.stored[before]);
+        self.stored[within] = before.unwrap_or_default().followed_by(leaf);
         if within + 1 == BUNDLE_LEAVES && place >= self.open.first {
-            self.open.offsets.push(Arc::new(self.ends));
+            self.open.offsets.push(Arc::new(self.stored));
         }
     }
 
@@ -740,34 +665,6 @@ impl Index {
 
 fn hash_prefix(hash: &Hash) -> u64 {
     u64::from_be_bytes(*hash.0.first_chunk().expect("a hash has 32 bytes"))
-}
-
-/// The last interval of each closed month in the runs.
-fn months(runs: &Runs) -> io::Result<Map<LocalMonth, DeliveryInterval>> {
-    let span = Span::all(Kind::MonthEnd);
-    let mut found = Vec::new();
-    for run in runs.files() {
-        run.places(&span, u64::MAX, &mut found)?;
-    }
-    let months = found.iter().map(|key| {
-        let last = DeliveryInterval(when_of(key));
-        (LocalMonth(month_of_key(key)), last)
-    });
-    Ok(months.collect())
-}
-
-/// One file of the index.
-#[derive(Debug, Clone)]
-pub(crate) struct IndexFile(Arc<Run>);
-
-impl IndexFile {
-    /// Verifies the file's digest, and removes the file if it is damaged.
-    ///
-    /// # Errors
-    /// [`IndexError::File`] and [`IndexError::Damaged`].
-    pub(crate) fn check(&self) -> Result<(), IndexError> {
-        runs::check(&self.0)
-    }
 }
 
 #[cfg(test)]

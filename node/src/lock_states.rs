@@ -12,7 +12,8 @@ use wattle_replica::LockDetector;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 
 use crate::folder;
-use crate::restore::replay::batches_from;
+use crate::history::FullFiles;
+use crate::restore::replay::batches;
 
 const DIRECTORY: &str = "locks";
 const EXTENSION: &str = "state";
@@ -49,18 +50,18 @@ impl LockStates {
         std::fs::File::open(self.path(lock.month, lock.closes)).is_ok()
     }
 
-    /// An unreadable file is as good as none, because the log has the same data.
-    pub(crate) fn read(&self, lock: MonthLock) -> Option<Vec<u8>> {
-        folder::read_if_there(&self.path(lock.month, lock.closes)).ok()?
-    }
-
     /// A damaged file is removed, so that it is rebuilt.
     pub(crate) fn load(&self, lock: MonthLock, genesis: &Genesis) -> Option<Ledger> {
-        let ledger =
-            Ledger::restore_of(genesis, &self.read(lock)?, SignatureCheck::AlreadyVerified);
+        let path = self.path(lock.month, lock.closes);
+        let ledger = match std::fs::read(&path) {
+            Ok(bytes) => Ledger::restore_of(genesis, &bytes, SignatureCheck::AlreadyVerified).ok(),
+            Err(error) if folder::is_lasting(&error) => None,
+            Err(_) => return None,
+        };
+        if ledger.is_none() && std::fs::remove_file(&path).is_ok() {
+            tracing::warn!(file = %path.display(), "a month's state is damaged; check the disk");
+        }
         ledger
-            .inspect_err(|_| drop(std::fs::remove_file(self.path(lock.month, lock.closes))))
-            .ok()
     }
 
     /// Saves ledgers that have just locked a month, on another thread.
@@ -117,9 +118,14 @@ impl LockStates {
         Ok(())
     }
 
-    /// Replays the history for the missing states of some sealed locks, which are in order. It
+    /// Replays the history for the missing states of some locks, which are in order. It
     /// starts from the last state before them.
-    pub(crate) fn rebuild(&self, locks: &[MonthLock], genesis: &Genesis) -> anyhow::Result<()> {
+    pub(crate) fn rebuild(
+        &self,
+        locks: &[MonthLock],
+        genesis: &Genesis,
+        history: FullFiles,
+    ) -> anyhow::Result<()> {
         let Some(last) = locks.iter().rfind(|it| !self.has(**it)) else {
             return Ok(());
         };
@@ -129,7 +135,8 @@ impl LockStates {
             .unwrap_or_else(|| Ledger::with_signatures(genesis, SignatureCheck::AlreadyVerified));
 
         let mut detector = LockDetector::default();
-        for batch in batches_from(&self.data_dir.join("history"), ledger.size()) {
+        let leaves = history.leaves_from(ledger.size() - 1);
+        for batch in batches(leaves.map(|leaf| Ok(leaf?))) {
             ledger.apply_leaves(&batch?)?;
             let lock = detector.observe(&ledger);
             if locks.iter().any(|it| Some((it.month, it.closes)) == lock) {

@@ -110,7 +110,7 @@ impl Safeguards {
         if current == before {
             return Ok(());
         }
-        let bytes = serde_json::to_vec(&current).expect("numbers serialize");
+        let bytes = wattle_client::checked::to_json(&current).expect("numbers serialize");
         folder::write_durably(&self.path, &bytes).map_err(|source| StorageError::Write {
             path: self.path.clone(),
             source,
@@ -175,7 +175,7 @@ fn has_just_booted() -> bool {
 
 fn read(path: &Path) -> std::io::Result<SafeguardsRecord> {
     match folder::read_if_there(path)? {
-        Some(bytes) => Ok(serde_json::from_slice(&bytes)?),
+        Some(bytes) => wattle_client::checked::from_json(&bytes),
         None => Ok(SafeguardsRecord::default()),
     }
 }

@@ -4,7 +4,7 @@
 //! A thread slowly and repeatedly checks each bundle and the tiles above it against the node's open
 //! tiles, and then checks the index files. A bundle that a request could not read goes first. A
 //! damaged file is renamed, so that it is not served, and is requested from the peers until one of
-//! them supplies it.
+//! them supplies it. A damaged index file is built again from the history.
 
 mod peers;
 mod startup;
@@ -15,11 +15,10 @@ pub(crate) use peers::{PeerHistory, PieceInbox};
 pub(crate) use startup::{NotRepaired, open_index};
 
 use crate::event_loop::{Handle, LoopClosed, View};
-use crate::history::{BundleStorage, FullFiles, HistoryError};
-use crate::index::{IndexError, IndexFile};
+use crate::history::{BundleStorage, FullFiles, HistoryError, Suspects};
 use anyhow::Context as _;
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use wattle_formats::hash::Hash;
@@ -32,10 +31,10 @@ const BUNDLE_PAUSE: Duration = Duration::from_millis(100);
 const PASS_PAUSE: Duration = Duration::from_secs(30);
 /// Between two checks of the index.
 const INDEX_CHECK_PERIOD: Duration = Duration::from_secs(3_600);
+/// Between two looks for an index file in which a read has met damage.
+const INDEX_POLL: Duration = Duration::from_secs(1);
 /// Between two attempts to repair a file.
 const RETRY: Duration = Duration::from_secs(5);
-/// Further bundles that requests report wait for the next pass.
-const SUSPECTS_MAX: usize = 256;
 
 /// The scrub's findings, shared with the code that reports them.
 #[derive(Debug, Default)]
@@ -43,9 +42,6 @@ pub struct Scrub {
     checked: AtomicU64,
     /// The files that could not be repaired.
     damaged: Mutex<BTreeSet<TilePath>>,
-    /// The bundles to check at once.
-    suspects: Mutex<BTreeSet<u64>>,
-    is_index_damaged: AtomicBool,
 }
 
 impl Scrub {
@@ -62,19 +58,6 @@ impl Scrub {
     /// The first of those files.
     pub(crate) fn first_damaged(&self) -> Option<TilePath> {
         lock(&self.damaged).first().copied()
-    }
-
-    /// Whether a file of the index is damaged, which the next start rebuilds.
-    pub(crate) fn is_index_damaged(&self) -> bool {
-        self.is_index_damaged.load(Ordering::Relaxed)
-    }
-
-    /// Schedules an immediate check of a bundle and its tiles.
-    pub(crate) fn suspect(&self, bundle: u64) {
-        let mut suspects = lock(&self.suspects);
-        if suspects.len() < SUSPECTS_MAX {
-            suspects.insert(bundle);
-        }
     }
 }
 
@@ -101,7 +84,9 @@ pub(crate) fn start(
             fetch: Box::new(move |tree, size, root| peers.as_mut()?.fetch(tree, size, root)),
             retried: None,
         },
+        suspects: Suspects::default(),
         next_retry: Instant::now(),
+        next_rebuild: Instant::now(),
         storage,
         next_partials: Instant::now() + PASS_PAUSE,
     };
@@ -117,13 +102,16 @@ struct Worker {
     handle: Handle,
     runtime: tokio::runtime::Handle,
     checker: Checker,
+    suspects: Suspects,
     next_retry: Instant,
+    next_rebuild: Instant,
     storage: Option<BundleStorage>,
     next_partials: Instant,
 }
 
 impl Worker {
     fn run(&mut self) -> Result<(), LoopClosed> {
+        self.suspects = self.ask(|view| view.history.suspects())?;
         let mut next_index = Instant::now();
         loop {
             let mut files = self.ask(|view| view.history.full_files())?;
@@ -148,8 +136,10 @@ impl Worker {
                 tracing::info!(files = converted, ?form, "finished converting the history");
             }
             if next_index <= Instant::now() {
-                for file in self.ask(|view| view.index.files())? {
-                    self.check_index(&file);
+                for checked in self.ask(|view| view.index.files())?.checks() {
+                    if let Err(error) = checked {
+                        tracing::error!(%error, "cannot read an index file");
+                    }
                     self.pause(BUNDLE_PAUSE)?;
                 }
                 next_index = Instant::now() + INDEX_CHECK_PERIOD;
@@ -163,18 +153,18 @@ impl Worker {
         let end = Instant::now() + time;
         while Instant::now() < end {
             std::thread::sleep(BUNDLE_PAUSE);
-            let suspects = std::mem::take(&mut *lock(&self.checker.scrub.suspects));
-            let retries = self.checker.scrub.damaged() > 0 && self.next_retry <= Instant::now();
-            if retries || !suspects.is_empty() {
+            while let Some(suspect) = self.suspects.first() {
                 let mut files = self.ask(|view| view.history.full_files())?;
-                let bundles = files.bundles();
-                for bundle in suspects.range(..bundles) {
-                    self.checker.check(&mut files, *bundle);
-                }
-                if retries {
-                    self.checker.retry(&mut files);
-                    self.next_retry = Instant::now() + RETRY;
-                }
+                self.checker.check(&mut files, suspect.index());
+                self.suspects.remove(suspect.index());
+            }
+            if self.checker.scrub.damaged() > 0 && self.next_retry <= Instant::now() {
+                let mut files = self.ask(|view| view.history.full_files())?;
+                self.checker.retry(&mut files);
+                self.next_retry = Instant::now() + RETRY;
+            }
+            if self.next_rebuild <= Instant::now() {
+                self.next_rebuild = self.rebuild_index()?;
             }
             if self.next_partials <= Instant::now() {
                 self.repair_partials()?;
@@ -199,16 +189,17 @@ impl Worker {
         })
     }
 
-    fn check_index(&self, file: &IndexFile) {
-        match file.check() {
-            Ok(()) => {}
-            Err(error @ IndexError::Damaged { .. }) => {
-                tracing::error!(%error, "the index is damaged");
-                (self.checker.scrub.is_index_damaged).store(true, Ordering::Relaxed);
+    /// Builds a damaged index file again, if there is one. Returns when to look for the next.
+    fn rebuild_index(&self) -> Result<Instant, LoopClosed> {
+        let index = self.ask(|view| view.index.files())?;
+        if index.is_damaged() {
+            let mut history = self.ask(|view| view.history.full_files())?;
+            if let Err(error) = index.rebuild(&mut history) {
+                tracing::error!(%error, "cannot rebuild a damaged index file");
+                return Ok(Instant::now() + RETRY);
             }
-            // Runs that were merged meanwhile are gone.
-            Err(error) => tracing::debug!(%error, "cannot check an index file"),
         }
+        Ok(Instant::now() + INDEX_POLL)
     }
 
     fn ask<T: Send + 'static>(
@@ -278,7 +269,7 @@ impl Checker {
                 return;
             }
             lock(&self.scrub.damaged).remove(&path);
-            self.scrub.suspect(bundle);
+            self.check(files, bundle);
         }
     }
 

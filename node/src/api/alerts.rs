@@ -366,7 +366,10 @@ async fn corrections(
         },
         move |(seals, reasons), log| {
             let is_old = |time| today.since(Date::of(time, offset)) >= RECENT_DAYS;
-            let old = leaves.partition_point(|leaf| seals.after(leaf + 1).is_some_and(is_old));
+            let mut old = leaves.len();
+            while old > 0 && !indexed(seals.after(leaves[old - 1] + 1))?.is_some_and(is_old) {
+                old -= 1;
+            }
             let facts = log.facts(&leaves[old..])?;
             let details = change_details(facts.iter().map(|it| &it.1), reasons, log)?;
             Ok((facts, details))

@@ -13,10 +13,8 @@ use wattle_formats::hash::sha256;
 use super::access::Reader;
 use super::failure::Failure;
 use super::{Api, body};
-use crate::folder;
+use crate::{folder, memory};
 
-/// Its modification time is the time of the last success.
-const MARK: &str = "backed-up";
 pub(super) const OVERDUE: Duration = Duration::from_secs(3_600);
 /// The last report of each continuous backup, dated by its modification time.
 const REPORTS: &str = "backup-reports";
@@ -29,7 +27,7 @@ pub(super) const AGE_MAX_S: u64 = 600;
 static STARTED: std::sync::LazyLock<Instant> = std::sync::LazyLock::new(Instant::now);
 
 pub(super) fn status(api: &Api) -> BackupStatus {
-    let age = age_of(&api.data_dir.join(MARK));
+    let age = age_of(&api.data_dir.join(memory::BACKUP_MARK));
     BackupStatus {
         age_s: age.map(|age| age.as_secs()),
         is_overdue: STARTED.elapsed() > OVERDUE && age.is_none_or(|age| age > OVERDUE),
@@ -54,7 +52,8 @@ pub(super) async fn report(
         Some(_) => body::signed_json(request).await?,
         None => BackupReport::default(),
     };
-    let written = tokio::task::spawn_blocking(move || record(&api.data_dir, &report));
+    let commit = api.ask(|view| view.replica.commit_index()).await?;
+    let written = tokio::task::spawn_blocking(move || record(&api.data_dir, &report, commit));
     let written = written.await.map_err(|_| Failure::stopping())?;
     written.map_err(|error| Failure::internal("record the backup", &error))?;
     Ok(StatusCode::NO_CONTENT)
@@ -88,9 +87,9 @@ pub(super) fn faults(api: &Api) -> Vec<Fault> {
 
 /// The node's service has one report, so that a new destination replaces the old one. A backup on
 /// another computer is retired by a last single run.
-fn record(data_dir: &Path, report: &BackupReport) -> io::Result<()> {
+fn record(data_dir: &Path, report: &BackupReport, commit: u64) -> io::Result<()> {
     if report.error.is_none() {
-        fs::write(data_dir.join(MARK), "\n")?;
+        memory::mark_backup(data_dir, commit)?;
     }
     let directory = data_dir.join(REPORTS);
     let path = directory.join(if report.is_on_node {

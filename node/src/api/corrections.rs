@@ -3,6 +3,7 @@
 use axum::extract::{RawQuery, State};
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
+use std::fmt::Display;
 use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 use wattle_formats::derived::{BillingFact, Fact};
@@ -18,12 +19,19 @@ use super::failure::Failure;
 use super::history::indexed;
 use super::query::{Parameters, PathParameter};
 use crate::event_loop::View;
+use crate::history::HistoryError;
 use crate::index::record_in;
 use crate::lock_states::{LockStates, MonthLock};
 use crate::panics::{contain, contain_future};
 
 /// A state is as large as a snapshot, so only one is prepared at a time.
 static STATE_PERMIT: Semaphore = Semaphore::const_new(1);
+
+/// Only one thread replays the history.
+static REBUILD_PERMIT: Semaphore = Semaphore::const_new(1);
+/// How long a request waits for a state to be saved, before it has the state rebuilt.
+const SAVE_POLL: Duration = Duration::from_millis(200);
+const SAVE_POLLS: usize = 5;
 
 /// How often the node looks for missing states, and how long it waits after a rebuild has failed.
 const CHECK_PERIOD: Duration = Duration::from_secs(10);
@@ -53,35 +61,44 @@ pub(super) async fn snapshot(api: &Api, month: Option<LocalMonth>) -> Result<Vec
         .acquire()
         .await
         .map_err(|_| Failure::stopping())?;
-    let lock = locks(api)
-        .await?
-        .into_iter()
-        .find(|it| Some(it.month) == month);
-    let states = LockStates::new(&api.data_dir);
-    api.read(
-        |view| view.ledger().clone(),
-        move |mut ledger, _| {
-            let _turn = turn;
-            let Some(month) = month else {
-                return Ok(ledger.snapshot().to_bytes());
-            };
-            lock.and_then(|it| states.read(it)).ok_or_else(|| {
-                Failure::not_found(format!(
-                    "this node has no state of {month}; replay the log instead"
-                ))
-            })
-        },
-    )
+    let mut ledger = match month {
+        None => api.ask(|view| Box::new(view.ledger().clone())).await?,
+        Some(month) => locked_ledger(api, month).await?.ok_or_else(|| {
+            Failure::not_found(format!(
+                "this node has no state of {month}; replay the log instead"
+            ))
+        })?,
+    };
+    api.read_files(move |_| {
+        let _turn = turn;
+        Ok(ledger.snapshot().to_bytes())
+    })
     .await
 }
 
-/// The ledger in which a month was locked, if this node has it.
-pub(super) async fn locked_ledger(api: &Api, month: LocalMonth) -> Result<Option<Ledger>, Failure> {
-    let lock = locks(api).await?.into_iter().find(|it| it.month == month);
-    api.read_files(move |api| {
-        Ok(lock.and_then(|it| LockStates::new(&api.data_dir).load(it, &api.genesis)))
-    })
-    .await
+/// The ledger in which a recent month was locked. It waits for a state that must be rebuilt.
+pub(super) async fn locked_ledger(
+    api: &Api,
+    month: LocalMonth,
+) -> Result<Option<Box<Ledger>>, Failure> {
+    let locks = locks(api).await?;
+    let Some(lock) = locks.iter().copied().find(|lock| lock.month == month) else {
+        return Ok(None);
+    };
+    let load = move |api: &Api| {
+        let ledger = LockStates::new(&api.data_dir).load(lock, &api.genesis);
+        Ok(ledger.map(Box::new))
+    };
+
+    // A new lock's state may still be on its way to the disk.
+    for _ in 0..SAVE_POLLS {
+        if let Some(ledger) = api.read_files(load).await? {
+            return Ok(Some(ledger));
+        }
+        tokio::time::sleep(SAVE_POLL).await;
+    }
+    api.rebuild(locks).await?;
+    api.read_files(load).await
 }
 
 /// The latest lock of each recent month, oldest first.
@@ -134,9 +151,7 @@ impl Api {
 
     async fn rebuild_missing_state(&self, progress: &mut RebuildProgress) -> Result<(), Failure> {
         let states = LockStates::new(&self.data_dir);
-        let published = self.ask(|view| view.history.published()).await?;
-        let mut locks = locks(self).await?;
-        locks.retain(|lock| lock.entry < published);
+        let locks = locks(self).await?;
 
         let missing = locks.iter().copied().find(|lock| !states.has(*lock));
         let previous = std::mem::replace(&mut progress.missed, missing);
@@ -145,10 +160,8 @@ impl Api {
             return Ok(());
         };
 
-        tracing::info!(month = %lock.month, "rebuilding the states of locked months");
-        if let Err(error) = self.rebuild(locks).await {
-            tracing::warn!(%error, "cannot rebuild the state of a locked month");
-        }
+        // The failure is logged.
+        let _ = self.rebuild(locks).await;
         if !states.has(lock) {
             progress.next_attempt = Instant::now() + RETRY_PERIOD;
         }
@@ -156,14 +169,26 @@ impl Api {
     }
 
     /// Unlike a blocking task, a detached thread does not delay shutdown.
-    async fn rebuild(&self, locks: Vec<MonthLock>) -> anyhow::Result<()> {
+    async fn rebuild(&self, locks: Vec<MonthLock>) -> Result<(), Failure> {
+        let turn = REBUILD_PERMIT.acquire().await;
+        let history = self.ask(|view| view.history.full_files()).await?;
         let (sender, result) = tokio::sync::oneshot::channel();
         let states = LockStates::new(&self.data_dir);
         let genesis = self.genesis.clone();
-        std::thread::Builder::new()
-            .name("lock-state".to_owned())
-            .spawn(move || sender.send(contain(|| states.rebuild(&locks, &genesis))))?;
-        result.await??
+        let rebuild = move || {
+            let _turn = turn;
+            tracing::info!("rebuilding the states of locked months");
+            sender.send(contain(|| states.rebuild(&locks, &genesis, history)))
+        };
+
+        let failed = |error: &dyn Display| Failure::internal("rebuild a month's state", error);
+        let thread = std::thread::Builder::new().name("lock-state".to_owned());
+        thread.spawn(rebuild).map_err(|error| failed(&error))?;
+        let rebuilt = result.await.map_err(|_| Failure::stopping())??;
+        rebuilt.map_err(|error| match error.downcast::<HistoryError>() {
+            Ok(error) => error.into(),
+            Err(error) => failed(&error),
+        })
     }
 }
 

@@ -1,6 +1,7 @@
 //! Error responses, as problem documents.
 
 use super::{Api, REQUEST_TIMEOUT, pages};
+use crate::history::HistoryError;
 use crate::panics::{Bug, contain, contain_future};
 use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
@@ -9,7 +10,7 @@ use axum::response::{IntoResponse, Response};
 use futures::FutureExt as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use wattle_client::api::{OVERLOADED, Problem, TLS_ONLY};
+use wattle_client::api::{DAMAGED, OVERLOADED, Problem, TLS_ONLY};
 use wattle_formats::rejection::Rejection;
 
 /// Closing the connection frees its slot for another client.
@@ -75,10 +76,10 @@ impl Failure {
     }
 
     /// A file is damaged, which the list of faults names.
-    pub(super) fn damaged_history() -> Failure {
-        let detail =
-            "a history file of this node is damaged; ask the operator to run wattle doctor";
-        Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", detail)
+    pub(super) fn damaged() -> Failure {
+        let detail = "a file of this node is damaged; try again in a minute, or ask the operator \
+                      to run wattle doctor";
+        Failure::new(StatusCode::SERVICE_UNAVAILABLE, DAMAGED, detail)
     }
 
     /// An internal error. The cause is logged, but not sent to the client.
@@ -86,6 +87,15 @@ impl Failure {
         tracing::error!(%error, "cannot {what}");
         let detail = format!("the node cannot {what}; ask the operator to check its log");
         Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", detail)
+    }
+}
+
+impl From<HistoryError> for Failure {
+    fn from(error: HistoryError) -> Failure {
+        match error {
+            HistoryError::Damaged { .. } => Failure::damaged(),
+            error => Failure::internal("read the history", &error),
+        }
     }
 }
 

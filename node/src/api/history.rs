@@ -15,9 +15,9 @@ use wattle_formats::log::tiles::{TILE_WIDTH, parse_bundle};
 use super::Api;
 use super::failure::{Failure, calculate};
 use crate::event_loop::View;
-use crate::history::HistoryReader;
+use crate::folder;
+use crate::history::{HistoryReader, Suspects};
 use crate::index::Offsets;
-use crate::scrub::Scrub;
 
 /// Requests that read at the same time. With two, one long read does not stop all others.
 const READERS: usize = 2;
@@ -40,11 +40,10 @@ impl Api {
     ) -> Result<T, Failure> {
         let permit = self.permit().await?;
         let files = self.history.clone();
-        let scrub = Arc::clone(&self.scrub);
         let asked = self.ask(move |view| {
             let log = Log {
                 files,
-                scrub,
+                suspects: view.history.suspects(),
                 offsets: view.index.offsets(),
                 open: view.history.open_bundle(),
                 size: view.history.size(),
@@ -87,7 +86,7 @@ async fn blocking<T: Send + 'static>(
 /// The ledger's entries at one moment.
 pub(super) struct Log {
     files: HistoryReader,
-    scrub: Arc<Scrub>,
+    suspects: Suspects,
     offsets: Offsets,
     /// The first entry of the open bundle, and its bytes.
     open: (u64, Vec<u8>),
@@ -99,21 +98,12 @@ impl Log {
     pub(super) fn leaves(&self, indexes: &[u64]) -> Result<Vec<Vec<u8>>, Failure> {
         let mut leaves = Vec::with_capacity(indexes.len());
         for indexes in indexes.chunk_by(|a, b| a / WIDTH == b / WIDTH) {
-            let read = if indexes[0] < self.open.0 {
-                self.read_stored(indexes, &mut leaves)
+            if indexes[0] < self.open.0 {
+                self.read_stored(indexes, &mut leaves)?;
             } else {
-                self.read_open(indexes, &mut leaves)
-            };
-            read.map_err(|error| {
-                self.scrub.suspect(indexes[0] / WIDTH);
-                if self.scrub.damaged() > 0 {
-                    return Failure::damaged_history();
-                }
-                Failure::internal(
-                    "read an entry bundle",
-                    &format!("entry {}: {error}", indexes[0]),
-                )
-            })?;
+                let read = self.read_open(indexes, &mut leaves);
+                read.map_err(|error| Failure::internal("read an entry bundle", &error))?;
+            }
         }
         Ok(leaves)
     }
@@ -135,16 +125,35 @@ impl Log {
         Ok(facts.collect())
     }
 
-    fn read_stored(&self, indexes: &[u64], leaves: &mut Vec<Vec<u8>>) -> io::Result<()> {
+    /// Reads from one full bundle, and compares each leaf with its checksum in the index.
+    fn read_stored(&self, indexes: &[u64], leaves: &mut Vec<Vec<u8>>) -> Result<(), Failure> {
         let _watched = crate::watchdog::watch();
-        let mut file = self.files.open_bundle(indexes[0] / WIDTH)?;
+        let bundle = indexes[0] / WIDTH;
+        let damaged = || {
+            self.suspects.add(bundle);
+            Failure::damaged()
+        };
+        let unread = |error: io::Error| {
+            if folder::is_lasting(&error) {
+                damaged()
+            } else {
+                Failure::internal("read an entry bundle", &error)
+            }
+        };
+
+        let mut file = self.files.open_bundle(bundle).map_err(unread)?;
         for run in indexes.chunk_by(|a, b| a + 1 == *b) {
-            let range = self.offsets.bytes_of(run[0], run.len())?;
-            // A damaged index must not decide how much memory is used.
-            let length = range.len().min(run.len() * (usize::from(u16::MAX) + 2));
-            let bytes = file.read(range.start as usize..range.start as usize + length)?;
-            let parsed = parse_bundle(&bytes, run.len() as u16).map_err(io::Error::other)?;
-            leaves.extend(parsed.into_iter().map(<[u8]>::to_vec));
+            let (range, stored) = indexed(self.offsets.find(run[0], run.len()))?;
+            let bytes = file.read(range).map_err(unread)?;
+            let parsed = parse_bundle(&bytes, run.len() as u16).map_err(|_| damaged())?;
+            for (leaf, stored) in parsed.into_iter().zip(stored) {
+                leaves.push(
+                    stored
+                        .matches(leaf)
+                        .then(|| leaf.to_vec())
+                        .ok_or_else(damaged)?,
+                );
+            }
         }
         Ok(())
     }
@@ -162,5 +171,11 @@ impl Log {
 
 /// What an index cursor has read.
 pub(super) fn indexed<T>(found: io::Result<T>) -> Result<T, Failure> {
-    found.map_err(|error| Failure::internal("read the index", &error))
+    found.map_err(|error| {
+        if folder::is_lasting(&error) {
+            Failure::damaged()
+        } else {
+            Failure::internal("read the index", &error)
+        }
+    })
 }

@@ -9,7 +9,6 @@ use crate::history::{FullFiles, HistoryError};
 use axum::extract::{FromRequestParts as _, Request, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 use wattle_formats::log::tiles::{TileKind, TilePath};
 
@@ -80,42 +79,28 @@ pub(super) async fn tile(
             .await?
             .check_office()?;
     }
-    await_intact(&api, path).await?;
-    api.read_files(move |api| match api.history.tile(&path) {
-        Ok(Some(bytes)) => Ok(match path.kind() {
-            TileKind::Entries => encoding.respond("application/octet-stream", bytes),
-            _ => (TILE, bytes).into_response(),
-        }),
-        Ok(None) => Err(Failure::not_found(format!(
-            "{path} has not been published yet"
-        ))),
-        Err(error) => Err(Failure::internal("read a tile", &error)),
-    })
-    .await
+    let bytes = intact(&api, path).await?;
+    let bytes =
+        bytes.ok_or_else(|| Failure::not_found(format!("{path} has not been published yet")))?;
+    match path.kind() {
+        TileKind::Entries => {
+            api.read_files(move |_| Ok(encoding.respond("application/octet-stream", bytes)))
+                .await
+        }
+        TileKind::Hashes(_) => Ok((TILE, bytes).into_response()),
+    }
 }
 
-/// Checks a file before it is served, and gives a damaged one a moment to be repaired. The scrub
-/// may need hours to reach it.
-async fn await_intact(api: &Api, path: TilePath) -> Result<(), Failure> {
+/// Reads a checked file, and gives a damaged one a moment to be repaired.
+async fn intact(api: &Api, path: TilePath) -> Result<Option<Vec<u8>>, Failure> {
     let deadline = Instant::now() + REPAIR_WAIT;
     loop {
-        let scrub = Arc::clone(&api.scrub);
-        let check = move |files: FullFiles, _: &_| {
-            let Some((bundle, full)) = files.bundle_below(&path).zip(path.full()) else {
-                return Ok(true);
-            };
-            let Err(HistoryError::Damaged { path: file, .. }) = files.check_file(&full) else {
-                return Ok(true);
-            };
-            scrub.suspect(bundle);
-            Ok(files.name_of(&file) != path.full())
-        };
-        if api.read(|view| view.history.full_files(), check).await? {
-            return Ok(());
+        let read = move |files: FullFiles, _: &_| Ok(files.tile(&path));
+        match api.read(|view| view.history.full_files(), read).await? {
+            Err(HistoryError::Damaged { .. }) if Instant::now() < deadline => {
+                tokio::time::sleep(REPAIR_WAIT / 10).await;
+            }
+            bytes => return Ok(bytes?),
         }
-        if deadline < Instant::now() {
-            return Err(Failure::damaged_history());
-        }
-        tokio::time::sleep(REPAIR_WAIT / 10).await;
     }
 }

@@ -126,7 +126,7 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
                 changes.complete(&mut all.invoices);
                 with_entry_dates(all, &times)
             });
-            Ok(all.collect())
+            all.collect()
         },
     )
     .await
@@ -186,15 +186,18 @@ pub(super) fn change_details<'a>(
 }
 
 /// An entry is dated by the next seal, or by the latest batch until there is one.
-fn with_entry_dates(mut all: Invoices, (seals, latest): &(Seals, Timestamp)) -> Invoices {
-    let time = |leaf: u64| seals.after(leaf + 1).unwrap_or(*latest);
+fn with_entry_dates(
+    mut all: Invoices,
+    (seals, latest): &(Seals, Timestamp),
+) -> Result<Invoices, Failure> {
+    let time = |leaf: u64| indexed(seals.after(leaf + 1)).map(|time| time.unwrap_or(*latest));
     for invoice in &mut all.invoices {
-        invoice.closed_ms = Some(time(invoice.leaf));
+        invoice.closed_ms = Some(time(invoice.leaf)?);
     }
     for (at, charge) in all.account.iter_mut().flat_map(|it| &mut it.adjustments) {
-        *at = time(charge.leaf);
+        *at = time(charge.leaf)?;
     }
-    all
+    Ok(all)
 }
 
 fn balances(view: &View, participant: ParticipantId) -> AccountHistory {

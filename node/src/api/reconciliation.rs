@@ -88,7 +88,7 @@ pub(super) fn limit(api: &Api) -> ResaleLimit {
 }
 
 /// The node's books read no settlements, so a closed month's load curve is drafted once from the
-/// state in which it was locked. Without that state, the weighting stays unknown.
+/// state in which it was locked. Only recent months have that state.
 pub(super) async fn add_load_curve(api: &Api, month: LocalMonth) -> Result<(), Failure> {
     let is_missing = with_park_books(api, move |books, _| {
         books
@@ -105,7 +105,7 @@ pub(super) async fn add_load_curve(api: &Api, month: LocalMonth) -> Result<(), F
         };
 
         let state = locked.state().clone();
-        let drafts = Rehearsal::new(locked).draft_through(month).months;
+        let drafts = Rehearsal::new(*locked).draft_through(month).months;
         for draft in drafts.iter().filter(|it| it.month == month) {
             let period = IntervalRange::new(draft.first, draft.last);
             books.set_net_import(draft.first, &draft.net_import);

@@ -1,10 +1,9 @@
 //! What the API reports, and withholds, after a restore.
 
-use std::io;
-
 use super::Api;
 use super::failure::Failure;
 use crate::event_loop::View;
+use crate::history::HistoryError;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -33,16 +32,15 @@ pub(super) fn status(registry: &Registry) -> RecoveryStatus {
 
 /// `GET /v1/restores`.
 pub(super) async fn restores(State(api): State<Api>) -> Result<Json<SignedRestores>, Failure> {
-    let plans = api.ask(plans).await?;
-    let plans = plans.map_err(|error| Failure::internal("read the history", &error))?;
+    let plans = api.ask(plans).await??;
     Ok(Json(SignedRestores::new(api.node, &plans)))
 }
 
 /// The state keeps only the signers of a restore, so its signatures come from the history.
-fn plans(view: &View) -> io::Result<Vec<Request>> {
+fn plans(view: &View) -> Result<Vec<Request>, HistoryError> {
     let mut plans = Vec::new();
     for (record, _) in view.ledger().state().registry.recovery().restores() {
-        if let Some(leaf) = view.history.leaf(record.entry)?
+        if let Some(leaf) = view.history.entry(record.entry)?
             && let Ok(Entry::Recovery(plan)) = Entry::decode(&leaf)
         {
             plans.push(Request::clone(&plan));

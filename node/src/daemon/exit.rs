@@ -25,7 +25,10 @@ pub(super) struct Removed(pub(super) NodeId);
 
 /// The exit code for a fatal error.
 pub(super) fn code(error: &anyhow::Error) -> u8 {
-    if error.is::<ConfigError>() || error.is::<crate::restore::NotRestored>() {
+    if error.is::<ConfigError>()
+        || error.is::<crate::memory::BehindBackup>()
+        || error.is::<crate::restore::NotRestored>()
+    {
         EXIT_NEEDS_REPAIR
     } else if error.is::<crate::scrub::NotRepaired>() {
         FAILED
@@ -86,7 +89,6 @@ fn of_history(error: &HistoryError) -> u8 {
 fn of_index(error: &IndexError) -> u8 {
     match error {
         IndexError::History(error) => of_history(error),
-        // A damaged file has been removed, and the next start rebuilds it.
-        IndexError::File { .. } | IndexError::Damaged { .. } | IndexError::Thread => FAILED,
+        IndexError::File { .. } | IndexError::Thread => FAILED,
     }
 }

@@ -60,7 +60,7 @@ fn is_tenant_or_browser_key(ledger: &Ledger, key: &PublicKey) -> bool {
 }
 
 fn event_at(history: &History, leaf: u64) -> io::Result<Option<SignedEvent>> {
-    let bytes = history.leaf(leaf)?;
+    let bytes = history.entry(leaf).map_err(io::Error::other)?;
     Ok(bytes.and_then(|bytes| match Entry::decode(&bytes) {
         Ok(Entry::Event { signed, .. }) => SignedEvent::parse(&signed).ok(),
         _ => None,

@@ -1,5 +1,6 @@
 //! What a peer is shown of the history: a piece for its catch-up, or the root at its size.
 
+use super::replay::read;
 use super::{History, HistoryError, TILE_WIDTH, TilePath};
 use wattle_formats::hash::Hash;
 use wattle_formats::log::proof::{ProveError, prefix_root, prove_consistency, prove_prefix};
@@ -29,6 +30,7 @@ impl History {
         let most = usize::try_from((size - first).min(width)).expect("at most 256");
         let mut bytes = 0;
         let leaves: Vec<Vec<u8>> = self
+            .full_files()
             .bundle(bundle)?
             .into_iter()
             .skip(skipped)
@@ -72,8 +74,7 @@ impl History {
         let open = self.builder.partials();
         move |path| match open.iter().find(|file| file.path == *path) {
             Some(file) => Ok(file.bytes.clone()),
-            None => self
-                .read(path)?
+            None => read(&self.folder, path)?
                 .ok_or_else(|| HistoryError::damaged(self.folder.join(path.to_string()))),
         }
     }

@@ -3,6 +3,7 @@
 use super::storage::{self, StoredBundle};
 use crate::folder;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::{fs, io};
 use wattle_formats::log::tiles::{TILE_WIDTH, TilePath, truncate};
 
@@ -13,18 +14,30 @@ const READ_ATTEMPTS_MAX: usize = 4;
 #[derive(Debug, Clone)]
 pub struct HistoryReader {
     folder: PathBuf,
+    /// The last checkpoint that this process has published, which no damage to its file affects.
+    published: Arc<Mutex<Option<String>>>,
 }
 
 impl HistoryReader {
     pub(crate) fn new(folder: &Path) -> HistoryReader {
         HistoryReader {
             folder: folder.to_owned(),
+            published: Arc::default(),
         }
+    }
+
+    pub(super) fn published(&self) -> MutexGuard<'_, Option<String>> {
+        self.published
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The last published checkpoint.
     pub fn checkpoint(&self) -> io::Result<Option<Vec<u8>>> {
-        folder::read_if_there(&self.folder.join("checkpoint"))
+        match self.published().clone() {
+            Some(note) => Ok(Some(note.into_bytes())),
+            None => folder::read_if_there(&self.folder.join("checkpoint")),
+        }
     }
 
     /// The published checkpoint of a size, with the signatures it had last.
@@ -39,8 +52,8 @@ impl HistoryReader {
         StoredBundle::open(&self.folder, number)
     }
 
-    /// A tile or bundle of any width within the history. A missing partial file is cut from the
-    /// full file or a wider partial one, so that older checkpoints can still be copied.
+    /// An unchecked tile or bundle of any width in the history. A missing partial file is cut from
+    /// the full file or a wider partial one, so that older checkpoints can still be copied.
     pub fn tile(&self, path: &TilePath) -> io::Result<Option<Vec<u8>>> {
         if let Some(bytes) = storage::read(&self.folder, path)? {
             return Ok(Some(bytes));

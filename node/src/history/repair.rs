@@ -1,11 +1,11 @@
 //! Replaces damaged files with content that is known to belong to the node's own ledger.
 
+use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use wattle_formats::hash::Hash;
-use wattle_formats::log::tiles::BoundTiles;
 use wattle_formats::log::tiles::{
     TILE_WIDTH, TileBuilder, TileFile, TileKind, TilePath, parse_bundle, parse_hash_tile,
     partials_of, truncate,
@@ -17,6 +17,8 @@ use super::{FullFiles, History, HistoryError};
 use crate::folder;
 
 const WIDTH: u64 = TILE_WIDTH as u64;
+/// Further bundles that reads report wait for the next pass of the scrub.
+const SUSPECTS_MAX: usize = 256;
 
 /// Returns the leaves that follow a tree, once they are proven against a size and root.
 type Fetch<'a> = dyn FnMut(&Tree, u64, &Hash) -> Option<Vec<Vec<u8>>> + 'a;
@@ -24,6 +26,31 @@ type Fetch<'a> = dyn FnMut(&Tree, u64, &Hash) -> Option<Vec<Vec<u8>>> + 'a;
 /// Counts the files that were repaired since the start.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Repairs(Arc<AtomicU64>);
+
+/// The bundles in which a read has met damage, until the scrub has checked them.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Suspects(Arc<Mutex<BTreeSet<u64>>>);
+
+impl Suspects {
+    pub(crate) fn add(&self, bundle: u64) {
+        let mut bundles = self.lock();
+        if bundles.len() < SUSPECTS_MAX {
+            bundles.insert(bundle);
+        }
+    }
+
+    pub(crate) fn first(&self) -> Option<TilePath> {
+        TilePath::new(TileKind::Entries, *self.lock().first()?, TILE_WIDTH).ok()
+    }
+
+    pub(crate) fn remove(&self, bundle: u64) {
+        self.lock().remove(&bundle);
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeSet<u64>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
 
 impl Repairs {
     /// Writes a file unless it already has this content. The old one is kept beside it.
@@ -78,20 +105,23 @@ impl History {
         paths.filter_map(|path| cut(&open, path)).collect()
     }
 
-    /// Restores the published checkpoint or its retained copy from the other, if one is missing.
+    /// Rewrites the published checkpoint and its retained copy, if they are missing or damaged.
     pub(crate) fn repair_checkpoint(&self) -> std::io::Result<()> {
-        let latest = self.folder.join("checkpoint");
-        let retained = self
-            .folder
-            .join("checkpoints")
-            .join(self.published.to_string());
-        match (latest.exists(), retained.exists()) {
-            (false, true) => folder::write_whole(&latest, &std::fs::read(retained)?),
-            (true, false) if self.published > 0 => {
-                folder::write_durably(&retained, &std::fs::read(latest)?)
+        let Some(note) = self.reader.published().clone() else {
+            return Ok(());
+        };
+        for name in ["checkpoint", &format!("checkpoints/{}", self.published)] {
+            let path = self.folder.join(name);
+            if std::fs::read(&path).ok().as_deref() != Some(note.as_bytes()) {
+                folder::write_durably(&path, note.as_bytes())?;
             }
-            _ => Ok(()),
         }
+        Ok(())
+    }
+
+    /// The bundles in which a read has met damage.
+    pub(crate) fn suspects(&self) -> Suspects {
+        self.suspects.clone()
     }
 }
 
@@ -144,16 +174,7 @@ impl FullFiles {
     /// A bundle from this machine's backup, if the node's own root proves it.
     fn backed_up(&self, path: &TilePath) -> Option<TileFile> {
         let bytes = super::backup::bundle(self.folder.parent()?, *path)?;
-        let with_copy = |wanted: &TilePath| {
-            if wanted == path {
-                Ok(Some(bytes.clone()))
-            } else {
-                read(&self.folder, wanted)
-            }
-        };
-        BoundTiles::new(self.size, self.open.clone(), with_copy)
-            .check_file(path)
-            .ok()?;
+        self.prove(path, &bytes).ok()?;
         Some(TileFile { path: *path, bytes })
     }
 
@@ -195,7 +216,7 @@ impl FullFiles {
 }
 
 /// A partial file as the beginning of an open one.
-fn cut(open: &[TileFile], path: TilePath) -> Option<TileFile> {
+pub(super) fn cut(open: &[TileFile], path: TilePath) -> Option<TileFile> {
     let is_same =
         |tile: &&TileFile| (tile.path.kind(), tile.path.index()) == (path.kind(), path.index());
     let bytes = truncate(open.iter().find(is_same)?.bytes.clone(), &path)?;

@@ -1,78 +1,121 @@
 //! Rereads stored history, checking full files against the open tiles, whose root is trusted.
 
+use super::repair::{Suspects, cut};
 use super::{History, HistoryError, Repairs, TILE_WIDTH, TileKind, TilePath};
 use std::path::{Path, PathBuf};
 use wattle_formats::entry::Entry;
 use wattle_formats::hash::Hash;
-use wattle_formats::log::tiles::{BoundError, BoundTiles, TileFile, parse_bundle};
+use wattle_formats::log::tiles::{BoundError, BoundTiles, TileFile, parse_bundle, truncate};
+
+const WIDTH: u64 = TILE_WIDTH as u64;
+
+type Read = Box<dyn FnMut(&TilePath) -> Result<Option<Vec<u8>>, HistoryError> + Send>;
+
+/// The history at one point in time. It returns only what it has checked against its root, and
+/// reports any damage to the scrub.
+pub(crate) struct FullFiles {
+    pub(super) folder: PathBuf,
+    pub(super) size: u64,
+    pub(super) root: Hash,
+    pub(super) open: Vec<TileFile>,
+    pub(super) repairs: Repairs,
+    published: u64,
+    suspects: Suspects,
+    tiles: BoundTiles<Read>,
+}
 
 impl History {
-    /// Passes the leaves starting at `from` to `take`, one bundle at a time, with the index of its
-    /// first leaf. Each bundle is first checked against the history's root, so that a corrupt one
-    /// is never passed on.
-    ///
-    /// # Errors
-    /// [`HistoryError::File`] and [`HistoryError::Damaged`], and any error from `take`.
-    ///
-    /// # Panics
-    /// If `from` is not the first leaf of a bundle.
-    pub(crate) fn read_again<E: From<HistoryError>>(
-        &self,
-        from: u64,
-        mut take: impl FnMut(u64, &[Vec<u8>]) -> Result<(), E>,
-    ) -> Result<(), E> {
-        let width = u64::from(TILE_WIDTH);
-        assert!(from.is_multiple_of(width), "bundles are read whole");
-        let mut tiles = bound(&self.folder, self.size(), self.open_files());
-        for index in from / width..tiles.full_bundles() {
-            let bundle = tiles.bundle(index);
-            let bundle = bundle.map_err(|error| damaged(&self.folder, error))?;
-            let leaves: Vec<Vec<u8>> = bundle.leaves().map(<[u8]>::to_vec).collect();
-            take(bundle.first(), &leaves)?;
-        }
-        let first = self.size() / width * width;
-        if from <= first && first < self.size() {
-            take(first, &self.bundle(first)?)?;
-        }
-        Ok(())
+    /// One encoded entry, or `None` beyond the end of the history.
+    pub(crate) fn entry(&self, place: u64) -> Result<Option<Vec<u8>>, HistoryError> {
+        self.full_files().entry(place)
     }
 
-    /// One encoded entry, checked against the history's root.
-    pub(crate) fn entry(&self, place: u64) -> Result<Option<Vec<u8>>, HistoryError> {
-        let width = u64::from(TILE_WIDTH);
-        let index = place / width;
-        let within = (place % width) as usize;
-        let mut tiles = bound(&self.folder, self.size(), self.open_files());
-        if index >= tiles.full_bundles() {
-            return Ok(self.bundle(index * width)?.into_iter().nth(within));
+    /// The files as they are now.
+    pub(crate) fn full_files(&self) -> FullFiles {
+        let folder = self.folder.clone();
+        let read: Read = Box::new(move |path| read(&folder, path));
+        FullFiles {
+            folder: self.folder.clone(),
+            size: self.size(),
+            root: self.builder.root(),
+            open: self.open_files(),
+            repairs: self.repairs.clone(),
+            published: self.published,
+            suspects: self.suspects(),
+            tiles: BoundTiles::new(self.size(), self.open_files(), read),
         }
-        let bundle = tiles
-            .bundle(index)
-            .map_err(|error| damaged(&self.folder, error))?;
-        Ok(bundle.leaves().nth(within).map(<[u8]>::to_vec))
+    }
+}
+
+impl FullFiles {
+    /// The number of leaves.
+    pub(crate) fn size(&self) -> u64 {
+        self.size
+    }
+
+    /// How many full bundles there are.
+    pub(crate) fn bundles(&self) -> u64 {
+        self.tiles.full_bundles()
+    }
+
+    /// Checks a full bundle, and the tiles above it.
+    pub(crate) fn check(&mut self, index: u64) -> Result<(), HistoryError> {
+        self.tiles
+            .check(index)
+            .map_err(|error| damaged(&self.folder, error))
+    }
+
+    /// The leaves of the bundle that holds a leaf, which must be in the history.
+    pub(crate) fn bundle(&mut self, place: u64) -> Result<Vec<Vec<u8>>, HistoryError> {
+        let index = place / WIDTH;
+        if index < self.bundles() {
+            let bundle = self.tiles.bundle(index);
+            let bundle =
+                bundle.map_err(|error| self.report(index, damaged(&self.folder, error)))?;
+            return Ok(bundle.leaves().map(<[u8]>::to_vec).collect());
+        }
+
+        let mut open = self.open.iter();
+        let open = open.find(|file| file.path.kind() == TileKind::Entries);
+        let open = open.expect("a leaf beyond the full bundles is in the open one");
+        let leaves = parse_bundle(&open.bytes, open.path.width()).expect("the builder wrote it");
+        Ok(leaves.into_iter().map(<[u8]>::to_vec).collect())
+    }
+
+    /// One encoded entry, or `None` beyond the end of the history.
+    pub(crate) fn entry(&mut self, place: u64) -> Result<Option<Vec<u8>>, HistoryError> {
+        if place >= self.size {
+            return Ok(None);
+        }
+        Ok(Some(
+            self.bundle(place)?.swap_remove((place % WIDTH) as usize),
+        ))
+    }
+
+    /// The leaves from `first` on.
+    pub(crate) fn leaves_from(
+        mut self,
+        first: u64,
+    ) -> impl Iterator<Item = Result<Vec<u8>, HistoryError>> {
+        let bundles = first / WIDTH..self.size.div_ceil(WIDTH);
+        bundles.flat_map(move |index| match self.bundle(index * WIDTH) {
+            Ok(leaves) => {
+                let skipped = first.saturating_sub(index * WIDTH) as usize;
+                leaves.into_iter().skip(skipped).map(Ok).collect()
+            }
+            Err(error) => vec![Err(error)],
+        })
     }
 
     /// The first leaf of the latest bundle from which reading meets both a batch header and a seal
     /// before leaf `before`, so that later leaves have a known time and seal. Returns 0 if there is
     /// none.
-    ///
-    /// # Errors
-    /// [`HistoryError::File`] and [`HistoryError::Damaged`].
-    pub(crate) fn seal_before(&self, before: u64) -> Result<u64, HistoryError> {
-        let width = u64::from(TILE_WIDTH);
-        let mut tiles = bound(&self.folder, self.size(), self.open_files());
+    pub(crate) fn seal_before(&mut self, before: u64) -> Result<u64, HistoryError> {
         let mut has_header = false;
         let mut has_seal = false;
-        for index in (0..before.div_ceil(width)).rev() {
-            let first = index * width;
-            let leaves = if index < tiles.full_bundles() {
-                let bundle = tiles.bundle(index);
-                let bundle = bundle.map_err(|error| damaged(&self.folder, error))?;
-                bundle.leaves().map(<[u8]>::to_vec).collect()
-            } else {
-                self.bundle(first)?
-            };
-            for (_, leaf) in (first..before).zip(&leaves) {
+        for index in (0..before.div_ceil(WIDTH)).rev() {
+            let first = index * WIDTH;
+            for (_, leaf) in (first..before).zip(&self.bundle(first)?) {
                 let entry = Entry::decode(leaf);
                 has_header |= matches!(entry, Ok(Entry::Batch { .. }));
                 has_seal |= matches!(entry, Ok(Entry::Seal { .. }));
@@ -84,108 +127,45 @@ impl History {
         Ok(0)
     }
 
-    /// The full files as they are now.
-    pub(crate) fn full_files(&self) -> FullFiles {
-        let folder = self.folder.clone();
-        let read = move |path: &TilePath| read(&folder, path);
-        FullFiles {
-            folder: self.folder.clone(),
-            size: self.size(),
-            root: self.builder.root(),
-            open: self.open_files(),
-            repairs: self.repairs.clone(),
-            tiles: Box::new(BoundTiles::new(self.size(), self.open_files(), read)),
-        }
-    }
-
-    /// The leaves of the bundle that starts at `first`. A full bundle is not checked against the
-    /// root.
-    pub(super) fn bundle(&self, first: u64) -> Result<Vec<Vec<u8>>, HistoryError> {
-        let (open_first, open) = self.open_bundle();
-        let width = u64::from(TILE_WIDTH).min(self.size() - first);
-        let width = u16::try_from(width).expect("at most 256");
-        let path = TilePath::new(TileKind::Entries, first / u64::from(TILE_WIDTH), width);
-        let path = path.expect("a leaf that is there has a bundle");
-        let bytes = if first == open_first {
-            Some(open)
-        } else {
-            self.read(&path)?
+    /// A tile or a bundle of any width, if it is full by now or a checkpoint has covered it.
+    pub(crate) fn tile(&self, path: &TilePath) -> Result<Option<Vec<u8>>, HistoryError> {
+        let Some((bundle, full)) = self.bundle_below(path).zip(path.full()) else {
+            let is_published = !path.is_full() && path.leaves().end <= self.published;
+            let open = cut(&self.open, *path).filter(|_| is_published);
+            return Ok(open.map(|file| file.bytes));
         };
-        let damaged = || HistoryError::damaged(self.folder.join(path.to_string()));
-        let bytes = bytes.ok_or_else(damaged)?;
-        let leaves = parse_bundle(&bytes, width).map_err(|_| damaged())?;
-        Ok(leaves.into_iter().map(<[u8]>::to_vec).collect())
+
+        let checked = || {
+            let bytes = read(&self.folder, &full)?.unwrap_or_default();
+            self.prove(&full, &bytes).map(|()| truncate(bytes, path))
+        };
+        checked().map_err(|error| self.report(bundle, error))
     }
 
-    pub(super) fn read(&self, path: &TilePath) -> Result<Option<Vec<u8>>, HistoryError> {
-        read(&self.folder, path)
-    }
-}
-
-/// The history's full files at one point in time, for checking in the background.
-pub(crate) struct FullFiles {
-    pub(super) folder: PathBuf,
-    pub(super) size: u64,
-    pub(super) root: Hash,
-    pub(super) open: Vec<TileFile>,
-    pub(super) repairs: Repairs,
-    tiles: Box<dyn Bundles + Send>,
-}
-
-/// A [`BoundTiles`] of the history's files.
-trait Bundles {
-    fn count(&self) -> u64;
-    fn check(&mut self, index: u64) -> Result<(), BoundError<HistoryError>>;
-}
-
-impl<F: FnMut(&TilePath) -> Result<Option<Vec<u8>>, HistoryError>> Bundles for BoundTiles<F> {
-    fn count(&self) -> u64 {
-        self.full_bundles()
-    }
-
-    fn check(&mut self, index: u64) -> Result<(), BoundError<HistoryError>> {
-        BoundTiles::check(self, index)
-    }
-}
-
-impl FullFiles {
-    /// How many full bundles there are.
-    pub(crate) fn bundles(&self) -> u64 {
-        self.tiles.count()
-    }
-
-    /// Checks one full file, and the tiles above it.
-    pub(crate) fn check_file(&self, path: &TilePath) -> Result<(), HistoryError> {
-        bound(&self.folder, self.size, self.open.clone())
+    /// Checks that these are the bytes of a full file.
+    pub(super) fn prove(&self, path: &TilePath, bytes: &[u8]) -> Result<(), HistoryError> {
+        let with_bytes = |wanted: &TilePath| {
+            if wanted == path {
+                Ok(Some(bytes.to_vec()))
+            } else {
+                read(&self.folder, wanted)
+            }
+        };
+        BoundTiles::new(self.size, self.open.clone(), with_bytes)
             .check_file(path)
             .map_err(|error| damaged(&self.folder, error))
     }
 
-    /// Checks a bundle, and the tiles above it.
-    ///
-    /// # Errors
-    /// [`HistoryError::File`] and [`HistoryError::Damaged`].
-    ///
-    /// # Panics
-    /// If there is no such bundle.
-    pub(crate) fn check(&mut self, index: u64) -> Result<(), HistoryError> {
-        self.tiles
-            .check(index)
-            .map_err(|error| damaged(&self.folder, error))
+    fn report(&self, bundle: u64, error: HistoryError) -> HistoryError {
+        if matches!(error, HistoryError::Damaged { .. }) {
+            self.suspects.add(bundle);
+        }
+        error
     }
 }
 
-/// A reader of full files that returns only content verified against the open tiles.
-pub(super) fn bound(
-    folder: &Path,
-    size: u64,
-    open: Vec<TileFile>,
-) -> BoundTiles<impl FnMut(&TilePath) -> Result<Option<Vec<u8>>, HistoryError>> {
-    BoundTiles::new(size, open, |path: &TilePath| read(folder, path))
-}
-
 /// Converts a verification failure into a history error.
-pub(super) fn damaged(folder: &Path, error: BoundError<HistoryError>) -> HistoryError {
+fn damaged(folder: &Path, error: BoundError<HistoryError>) -> HistoryError {
     match error {
         BoundError::Damaged { path } => HistoryError::damaged(folder.join(path.to_string())),
         BoundError::Read { error, .. } => error,

@@ -223,7 +223,7 @@ mod tests {
                 .unwrap()
                 .read(9_000..20_000);
             assert_eq!(part.unwrap(), content[9_000..20_000]);
-            assert_eq!(restarted.leaf(7).unwrap(), Some([7, 0].repeat(100)));
+            assert_eq!(restarted.entry(7).unwrap(), Some([7, 0].repeat(100)));
             let is_packed = storage == BundleStorage::Gzip;
             assert_eq!(
                 [file("000.gz").exists(), !file("000").exists()],

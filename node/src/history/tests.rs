@@ -248,6 +248,15 @@ fn resumed(folder: &Path, before: &History) -> Result<History, HistoryError> {
     History::resume(folder, place, &before.open_files())
 }
 
+fn read_all(history: &History) -> Result<Vec<Vec<u8>>, HistoryError> {
+    let mut files = history.full_files();
+    let mut read = Vec::new();
+    while (read.len() as u64) < history.size() {
+        read.extend(files.bundle(read.len() as u64)?);
+    }
+    Ok(read)
+}
+
 #[test]
 fn resumed_history_can_be_read_and_extended() {
     let folder = tempfile::tempdir().unwrap();
@@ -255,15 +264,7 @@ fn resumed_history_can_be_read_and_extended() {
     before.append(0, &leaves(0..700)).unwrap();
     before.publish(600, "note").unwrap();
     let mut history = resumed(folder.path(), &before).unwrap();
-    let mut read = Vec::new();
-    history
-        .read_again(0, |first, leaves| {
-            assert_eq!(first, read.len() as u64);
-            read.extend_from_slice(leaves);
-            Ok::<(), HistoryError>(())
-        })
-        .unwrap();
-    assert_eq!(read, leaves(0..700));
+    assert_eq!(read_all(&history).unwrap(), leaves(0..700));
     history.restore_partials().unwrap();
     history.append(700, &leaves(700..900)).unwrap();
     history.publish(900, "later").unwrap();
@@ -289,9 +290,7 @@ fn corrupt_bundle_is_reported_with_its_path() {
             None => fs::remove_file(&path).unwrap(),
         }
         let history = resumed(folder.path(), &before).unwrap();
-        let error = history
-            .read_again(0, |_, _| Ok::<(), HistoryError>(()))
-            .unwrap_err();
+        let error = read_all(&history).unwrap_err();
         let is_named = matches!(&error, HistoryError::Damaged { path: p, .. } if *p == path);
         assert!(is_named, "{error}");
     }

@@ -54,15 +54,15 @@ impl LeafCursor {
 pub(crate) struct Seals(pub(super) LeafCursor);
 
 impl Seals {
-    /// The time of the first seal beyond `size`. Unreadable files are skipped.
-    pub(crate) fn after(&self, size: u64) -> Option<Timestamp> {
+    /// The time of the first seal beyond `size`.
+    pub(crate) fn after(&self, size: u64) -> io::Result<Option<Timestamp>> {
         let LeafCursor { runs, recent, .. } = &self.0;
         let span = Span::new(Kind::Seal, 0, size + 1, u64::MAX);
         let mut runs = runs.iter().filter(|run| run.end > size);
-        let in_files = runs.find_map(|run| run.first_key_in(&span).ok().flatten());
+        let in_files = runs.find_map(|run| run.first_key_in(&span).transpose());
         let recent = recent.get(recent.partition_point(|key| *key < span.low));
-        let first = in_files.or(recent.copied());
-        first.map(|key| Timestamp(time_of_seal(&key)))
+        let first = in_files.transpose()?.or(recent.copied());
+        Ok(first.map(|key| Timestamp(time_of_seal(&key))))
     }
 }
 

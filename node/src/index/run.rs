@@ -1,33 +1,32 @@
 //! A run: an immutable file with the sorted rows for a range of the log.
 //!
 //! ```text
-//! "wattle/index/v4\n" ‖ first u64 ‖ end u64 ‖ places u64 ‖ results u64 ‖ SHA-256 of these
-//! ‖ places, 32 bytes each ‖ results, 96 bytes each ‖ offsets, a u32 for each leaf
-//! ‖ SHA-256 of all three                                                   little-endian
+//! "wattle/index/v5\n" ‖ first u64 ‖ end u64 ‖ places u64 ‖ results u64 ‖ SHA-256 of these
+//! ‖ places, 32 bytes each ‖ results, 96 bytes each ‖ offsets, 8 bytes each       little-endian
 //! ```
 //!
-//! A result is its key, the length of its value in a byte, the value, and zeros. An offset is where
-//! the leaf ends in its bundle. Files of another version are removed and made again.
+//! Each of the three is a checked [`Table`]. A result is its key, the length of its value in a
+//! byte, the value, and zeros. An offset is a [`StoredLeaf`]. Files of another version are removed
+//! and made again.
 
-use super::offsets::BUNDLE_LEAVES;
+use super::offsets::{STORED_LEAF_BYTES, StoredLeaf};
 use super::row::{KEY_BYTES, Key, Span, VALUE_BYTES, leaf_of};
 use super::segment::Segment;
+use super::table::{BLOCK_ROWS, Table};
 use crate::folder;
 use std::fs::{self, File};
-use std::io::{self, BufReader, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
+use std::io::{self, BufWriter, Write as _};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
-use wattle_formats::hash::{Hash, RunningHash, sha256};
+use wattle_formats::hash::sha256;
 use wattle_ordered::Map;
 
-const DOMAIN: &[u8; 16] = b"wattle/index/v4\n";
+const DOMAIN: &[u8; 16] = b"wattle/index/v5\n";
 const HEAD_BYTES: usize = 16 + 4 * 8;
-const DIGEST_BYTES: u64 = 32;
+const DIGEST_BYTES: usize = 32;
 const RESULT_BYTES: usize = KEY_BYTES + VALUE_BYTES;
-const OFFSET_BYTES: u64 = 4;
-/// Rows that are read at a time where several follow each other.
-const READ_BATCH_ROWS: u64 = 64;
 /// About this many keys of each table stay in memory.
 const PIVOTS_MAX: u64 = 2_048;
 /// The file extension.
@@ -37,15 +36,29 @@ const EXTENSION: &str = "run";
 #[derive(Debug)]
 pub(super) struct Run {
     path: PathBuf,
-    file: File,
     /// Index of its first leaf.
     pub(super) first: u64,
     /// Index after its last leaf.
     pub(super) end: u64,
-    places: u64,
-    results: u64,
-    /// The keys that the first steps of a search have read, by their offsets.
+    /// A rebuilt file takes the place of a damaged one for everyone who holds the run.
+    content: Mutex<Arc<Content>>,
+}
+
+#[derive(Debug)]
+struct Content {
+    file: File,
+    layout: Layout,
+    /// The first keys of the blocks that the first steps of a search have read, by their offsets.
     pivots: Mutex<Map<u64, Key>>,
+    is_damaged: AtomicBool,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Layout {
+    first: u64,
+    places: Table<KEY_BYTES>,
+    results: Table<RESULT_BYTES>,
+    offsets: Table<STORED_LEAF_BYTES>,
 }
 
 /// A row as it is stored: a key, with a value or without.
@@ -56,8 +69,9 @@ impl Run {
     pub(super) fn open(path: &Path) -> io::Result<Option<Run>> {
         let _watched = crate::watchdog::watch();
         let file = File::open(path)?;
-        let mut head = [0; HEAD_BYTES + 32];
-        if file.metadata()?.len() < head.len() as u64 {
+        let length = file.metadata()?.len();
+        let mut head = [0; HEAD_BYTES + DIGEST_BYTES];
+        if length < head.len() as u64 {
             return Ok(None);
         }
         file.read_exact_at(&mut head, 0)?;
@@ -69,93 +83,73 @@ impl Run {
         if !head.starts_with(DOMAIN) || sha256(&[head]).0 != digest {
             return Ok(None);
         }
-        let run = Run {
+
+        let layout = Layout::new(number(0)..number(1), number(2), number(3));
+        Ok((length == layout.offsets.end()).then(|| Run {
             path: path.to_owned(),
             first: number(0),
             end: number(1),
-            places: number(2),
-            results: number(3),
-            pivots: Mutex::default(),
-            file,
-        };
-        let is_whole = run.file.metadata()?.len() == run.digest_at() + DIGEST_BYTES;
-        Ok(is_whole.then_some(run))
+            content: Mutex::new(Arc::new(Content {
+                file,
+                layout,
+                pivots: Mutex::default(),
+                is_damaged: AtomicBool::new(false),
+            })),
+        }))
     }
 
     /// Writes a segment's run, durably.
     pub(super) fn write(folder: &Path, segment: &Segment, end: u64) -> io::Result<Run> {
-        let mut writing = RunWriter::begin(
-            folder,
-            segment.first,
-            end,
+        let places = segment.places.iter().copied();
+        let results = segment.results.iter();
+        let offsets = segment.offsets.iter().flat_map(|leaves| leaves.iter());
+        let layout = Layout::new(
+            segment.first..end,
             segment.places.len() as u64,
             segment.results.len() as u64,
-        )?;
-        for key in &segment.places {
-            writing.push(key)?;
-        }
-        for (key, value) in &segment.results {
-            writing.push(&result_row(key, value))?;
-        }
-        for ends in &segment.offsets {
-            writing.push(ends.map(u32::to_le_bytes).as_flattened())?;
-        }
-        writing.end()
-    }
-
-    /// Durably merges consecutive runs. An error of the kind `InvalidData` means that one of them
-    /// is damaged.
-    pub(super) fn merge(folder: &Path, runs: &[Arc<Run>]) -> io::Result<Run> {
-        let first = &runs[0];
-        let last = &runs[runs.len() - 1];
-        let sum = |count: fn(&Run) -> u64| runs.iter().map(|run| count(run)).sum();
-        for run in runs {
-            run.check()?;
-        }
-        let mut writing = RunWriter::begin(
+        );
+        layout.write(
             folder,
-            first.first,
-            last.end,
-            sum(|run| run.places),
-            sum(|run| run.results),
-        )?;
-        merge_rows::<KEY_BYTES>(runs, Run::places_at, |run| run.places, &mut writing)?;
-        merge_rows::<RESULT_BYTES>(runs, Run::results_at, |run| run.results, &mut writing)?;
-        for run in runs {
-            let mut reader = run.reader(run.offsets_at())?;
-            let mut ends = [0; 4 * BUNDLE_LEAVES];
-            for _ in (run.first..run.end).step_by(BUNDLE_LEAVES) {
-                reader.read_exact(&mut ends)?;
-                writing.push(&ends)?;
-            }
-        }
-        writing.end()
+            places.map(Ok),
+            results.map(|(key, value)| Ok(result_row(key, value))),
+            offsets.map(|leaf| Ok(leaf.to_row())),
+        )
     }
 
-    /// Reads all of it and compares its digest.
-    ///
-    /// # Errors
-    /// `InvalidData` where the file is damaged.
+    /// Durably merges consecutive runs.
+    pub(super) fn merge(folder: &Path, runs: &[Arc<Run>]) -> io::Result<Run> {
+        let all = Vec::from_iter(runs.iter().map(|run| run.content()));
+        let layout = Layout::new(
+            runs[0].first..runs[runs.len() - 1].end,
+            all.iter().map(|run| run.layout.places.rows).sum(),
+            all.iter().map(|run| run.layout.results.rows).sum(),
+        );
+        layout.write(
+            folder,
+            merged(all.iter().map(|run| run.rows(run.layout.places))),
+            merged(all.iter().map(|run| run.rows(run.layout.results))),
+            all.iter().flat_map(|run| run.rows(run.layout.offsets)),
+        )
+    }
+
+    /// Reads all of it.
     pub(super) fn check(&self) -> io::Result<()> {
-        let mut reader = self
-            .reader(Run::places_at(self))?
-            .take(self.digest_at() - Run::places_at(self));
-        let mut hash = RunningHash::default();
-        let mut piece = vec![0; 64 * 1024];
-        loop {
-            let read = reader.read(&mut piece)?;
-            if read == 0 {
-                break;
-            }
-            hash.update(&piece[..read]);
-        }
-        let mut digest = [0; 32];
-        self.file.read_exact_at(&mut digest, self.digest_at())?;
-        if hash.finish() == Hash(digest) {
-            return Ok(());
-        }
-        let reason = format!("{} is damaged", self.path.display());
-        Err(io::Error::new(io::ErrorKind::InvalidData, reason))
+        let run = self.content();
+        run.check(run.layout.places)?;
+        run.check(run.layout.results)?;
+        run.check(run.layout.offsets)
+    }
+
+    /// Whether any read has found damage.
+    pub(super) fn is_damaged(&self) -> bool {
+        self.content().is_damaged.load(Ordering::Relaxed)
+    }
+
+    /// Continues with the file of a run that was built again from the same leaves.
+    pub(super) fn replace_by(&self, rebuilt: &Run) -> io::Result<()> {
+        fs::rename(&rebuilt.path, &self.path)?;
+        *self.content.lock().unwrap_or_else(PoisonError::into_inner) = rebuilt.content();
+        folder::sync(self.path.parent().unwrap_or(Path::new(".")))
     }
 
     /// Its file.
@@ -165,8 +159,8 @@ impl Run {
 
     /// Keys within a span, of leaves below `limit`.
     pub(super) fn places(&self, span: &Span, limit: u64, take: &mut Vec<Key>) -> io::Result<()> {
-        let at = (Run::places_at(self), self.places);
-        self.scan::<KEY_BYTES>(at, span, &mut |key, _| {
+        let run = self.content();
+        run.scan(run.layout.places, span, &mut |key, _| {
             if leaf_of(key) < limit {
                 take.push(*key);
             }
@@ -174,20 +168,24 @@ impl Run {
         })
     }
 
-    /// Where a leaf of this run ends in its bundle, and the leaves after it up to `count`.
-    pub(super) fn ends(&self, leaf: u64, count: usize) -> io::Result<Vec<u32>> {
-        let mut bytes = vec![0; 4 * count];
-        let at = self.offsets_at() + (leaf - self.first) * OFFSET_BYTES;
-        self.file.read_exact_at(&mut bytes, at)?;
-        let ends = bytes.as_chunks().0.iter().copied();
-        Ok(ends.map(u32::from_le_bytes).collect())
+    /// A leaf of this run, and those after it up to `count`.
+    pub(super) fn stored_leaves(&self, leaf: u64, count: usize) -> io::Result<Vec<StoredLeaf>> {
+        let run = self.content();
+        let first = leaf - self.first;
+        let mut bytes = Vec::new();
+        for block in first / BLOCK_ROWS..(first + count as u64).div_ceil(BLOCK_ROWS) {
+            bytes.append(&mut run.block(run.layout.offsets, block)?);
+        }
+
+        let rows = &bytes.as_chunks().0[(first % BLOCK_ROWS) as usize..][..count];
+        Ok(rows.iter().map(StoredLeaf::from_row).collect())
     }
 
     /// The first key within a span.
     pub(super) fn first_key_in(&self, span: &Span) -> io::Result<Option<Key>> {
         let mut first = None;
-        let at = (Run::places_at(self), self.places);
-        self.scan::<KEY_BYTES>(at, span, &mut |key, _| {
+        let run = self.content();
+        run.scan(run.layout.places, span, &mut |key, _| {
             first = Some(*key);
             false
         })?;
@@ -201,55 +199,71 @@ impl Run {
         limit: u64,
         take: &mut Vec<(Key, Vec<u8>)>,
     ) -> io::Result<()> {
-        let at = (Run::results_at(self), self.results);
-        self.scan::<RESULT_BYTES>(at, span, &mut |key, rest| {
+        let run = self.content();
+        run.scan(run.layout.results, span, &mut |key, rest| {
             if leaf_of(key) < limit {
-                let value = rest.split_first().map_or(&[][..], |(length, value)| {
-                    &value[..usize::from(*length).min(value.len())]
-                });
-                take.push((*key, value.to_vec()));
+                take.push((*key, rest[1..=usize::from(rest[0])].to_vec()));
             }
             true
+        })
+    }
+
+    fn content(&self) -> Arc<Content> {
+        Arc::clone(&self.content.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
+impl Content {
+    /// Every read of a row passes through here.
+    fn block<const N: usize>(&self, table: Table<N>, block: u64) -> io::Result<Vec<u8>> {
+        table.read(&self.file, block).inspect_err(|error| {
+            if folder::is_lasting(error) {
+                self.is_damaged.store(true, Ordering::Relaxed);
+            }
+        })
+    }
+
+    fn check<const N: usize>(&self, table: Table<N>) -> io::Result<()> {
+        (0..table.blocks()).try_for_each(|block| self.block(table, block).map(drop))
+    }
+
+    fn rows<const N: usize>(&self, table: Table<N>) -> impl Iterator<Item = io::Result<Row<N>>> {
+        (0..table.blocks()).flat_map(move |block| match self.block(table, block) {
+            Ok(bytes) => bytes.as_chunks().0.iter().copied().map(Ok).collect(),
+            Err(error) => vec![Err(error)],
         })
     }
 
     /// Passes the rows within a span to `take` until it returns false.
     fn scan<const N: usize>(
         &self,
-        (at, count): (u64, u64),
+        table: Table<N>,
         span: &Span,
         take: &mut dyn FnMut(&Key, &[u8]) -> bool,
     ) -> io::Result<()> {
-        let _watched = crate::watchdog::watch();
         if span.is_empty() {
             return Ok(());
         }
-        let mut place = self.search::<N>(at, count, &span.low)?;
-        while place < count {
-            let rows = READ_BATCH_ROWS.min(count - place);
-            let mut bytes = vec![0; usize::try_from(rows).expect("few rows") * N];
-            self.file.read_exact_at(&mut bytes, at + place * N as u64)?;
-            for row in bytes.as_chunks::<N>().0 {
+        for block in self.search(table, &span.low)?..table.blocks() {
+            for row in self.block(table, block)?.as_chunks::<N>().0 {
                 let (key, rest) = split(row);
                 if *key > span.high || *key >= span.low && !take(key, rest) {
                     return Ok(());
                 }
             }
-            place += rows;
         }
         Ok(())
     }
 
-    /// A position less than one batch before the first row that is not less than `low`.
-    fn search<const N: usize>(&self, at: u64, count: u64, low: &Key) -> io::Result<u64> {
-        let _watched = crate::watchdog::watch();
+    /// The last block that begins below `low`, or else the first.
+    fn search<const N: usize>(&self, table: Table<N>, low: &Key) -> io::Result<u64> {
         let mut from = 0;
-        let mut to = count;
-        while to - from >= READ_BATCH_ROWS {
+        let mut to = table.blocks();
+        while to - from > 1 {
             let middle = from + (to - from) / 2;
-            let is_pivot = to - from > count / PIVOTS_MAX;
-            if self.key_at(at + middle * N as u64, is_pivot)? < *low {
-                from = middle + 1;
+            let is_pivot = to - from > table.blocks() / PIVOTS_MAX;
+            if self.first_key(table, middle, is_pivot)? < *low {
+                from = middle;
             } else {
                 to = middle;
             }
@@ -257,45 +271,82 @@ impl Run {
         Ok(from)
     }
 
-    fn key_at(&self, offset: u64, is_pivot: bool) -> io::Result<Key> {
+    fn first_key<const N: usize>(
+        &self,
+        table: Table<N>,
+        block: u64,
+        is_pivot: bool,
+    ) -> io::Result<Key> {
+        let offset = table.offset_of(block);
         let pivots = || self.pivots.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(key) = pivots().get(&offset) {
             return Ok(*key);
         }
 
-        let mut key = [0; KEY_BYTES];
-        self.file.read_exact_at(&mut key, offset)?;
+        let key = *split(&self.block(table, block)?).0;
         if is_pivot {
             pivots().insert(offset, key);
         }
         Ok(key)
     }
+}
 
-    fn places_at(&self) -> u64 {
-        HEAD_BYTES as u64 + DIGEST_BYTES
+impl Layout {
+    fn new(leaves: std::ops::Range<u64>, places: u64, results: u64) -> Layout {
+        let places = Table {
+            start: (HEAD_BYTES + DIGEST_BYTES) as u64,
+            rows: places,
+        };
+        let results = Table {
+            start: places.end(),
+            rows: results,
+        };
+        Layout {
+            first: leaves.start,
+            places,
+            results,
+            offsets: Table {
+                start: results.end(),
+                rows: leaves.end.saturating_sub(leaves.start),
+            },
+        }
     }
 
-    fn results_at(&self) -> u64 {
-        self.places_at() + self.places * KEY_BYTES as u64
-    }
+    /// Writes the run of these rows, durably.
+    fn write(
+        self,
+        folder: &Path,
+        places: impl Iterator<Item = io::Result<Key>>,
+        results: impl Iterator<Item = io::Result<Row<RESULT_BYTES>>>,
+        offsets: impl Iterator<Item = io::Result<Row<STORED_LEAF_BYTES>>>,
+    ) -> io::Result<Run> {
+        let end = self.first + self.offsets.rows;
+        let mut head = DOMAIN.to_vec();
+        for number in [self.first, end, self.places.rows, self.results.rows] {
+            head.extend(number.to_le_bytes());
+        }
+        head.extend(sha256(&[&head]).0);
 
-    fn offsets_at(&self) -> u64 {
-        self.results_at() + self.results * RESULT_BYTES as u64
-    }
+        let target = folder.join(format!("{:013}-{end:013}.{EXTENSION}", self.first));
+        let temporary = target.with_extension("tmp");
+        let watched = crate::watchdog::watch();
+        let mut file = BufWriter::new(File::create(&temporary)?);
+        file.write_all(&head)?;
+        drop(watched);
+        self.places.write(&mut file, places)?;
+        self.results.write(&mut file, results)?;
+        self.offsets.write(&mut file, offsets)?;
 
-    fn digest_at(&self) -> u64 {
-        self.offsets_at() + self.end.saturating_sub(self.first) * OFFSET_BYTES
-    }
-
-    fn reader(&self, at: u64) -> io::Result<BufReader<File>> {
         let _watched = crate::watchdog::watch();
-        let mut file = File::open(&self.path)?;
-        file.seek(SeekFrom::Start(at))?;
-        Ok(BufReader::new(file))
+        file.into_inner()?.sync_all()?;
+        fs::rename(&temporary, &target)?;
+        folder::sync(folder)?;
+        let invalid = || io::Error::new(io::ErrorKind::InvalidData, "the file is incomplete");
+        Run::open(&target)?.ok_or_else(invalid)
     }
 }
 
-fn split<const N: usize>(row: &Row<N>) -> (&Key, &[u8]) {
+fn split(row: &[u8]) -> (&Key, &[u8]) {
     row.split_first_chunk::<KEY_BYTES>()
         .expect("a row begins with its key")
 }
@@ -308,108 +359,17 @@ fn result_row(key: &Key, value: &[u8]) -> Row<RESULT_BYTES> {
     row
 }
 
-/// Merges the rows of several runs in key order.
-fn merge_rows<const N: usize>(
-    runs: &[Arc<Run>],
-    at: fn(&Run) -> u64,
-    count: fn(&Run) -> u64,
-    writing: &mut RunWriter,
-) -> io::Result<()> {
-    let mut sources = Vec::new();
-    for run in runs {
-        let mut source = Source::<N> {
-            reader: run.reader(at(run))?,
-            left: count(run),
-            row: None,
-        };
-        source.advance()?;
-        sources.push(source);
-    }
-    loop {
-        let waiting = sources.iter_mut().filter(|source| source.row.is_some());
-        let Some(least) = waiting.min_by(|a, b| a.row.cmp(&b.row)) else {
-            return Ok(());
-        };
-        if let Some(row) = least.row {
-            writing.push(&row)?;
-        }
-        least.advance()?;
-    }
-}
-
-/// The rows of one run in order.
-struct Source<const N: usize> {
-    reader: BufReader<File>,
-    left: u64,
-    row: Option<Row<N>>,
-}
-
-impl<const N: usize> Source<N> {
-    fn advance(&mut self) -> io::Result<()> {
-        let _watched = crate::watchdog::watch();
-        self.row = None;
-        if self.left > 0 {
-            self.left -= 1;
-            let mut row = [0; N];
-            self.reader.read_exact(&mut row)?;
-            self.row = Some(row);
-        }
-        Ok(())
-    }
-}
-
-/// A run that is being written.
-struct RunWriter {
-    target: PathBuf,
-    temporary: PathBuf,
-    file: BufWriter<File>,
-    hash: RunningHash,
-}
-
-impl RunWriter {
-    fn begin(
-        folder: &Path,
-        first: u64,
-        end: u64,
-        places: u64,
-        results: u64,
-    ) -> io::Result<RunWriter> {
-        let _watched = crate::watchdog::watch();
-        let target = folder.join(format!("{first:013}-{end:013}.{EXTENSION}"));
-        let temporary = target.with_extension("tmp");
-        let mut head = DOMAIN.to_vec();
-        for number in [first, end, places, results] {
-            head.extend(number.to_le_bytes());
-        }
-        let digest = sha256(&[&head]);
-        let mut file = BufWriter::new(File::create(&temporary)?);
-        file.write_all(&head)?;
-        file.write_all(&digest.0)?;
-        Ok(RunWriter {
-            target,
-            temporary,
-            file,
-            hash: RunningHash::default(),
-        })
-    }
-
-    fn push(&mut self, row: &[u8]) -> io::Result<()> {
-        let _watched = crate::watchdog::watch();
-        self.hash.update(row);
-        self.file.write_all(row)
-    }
-
-    fn end(mut self) -> io::Result<Run> {
-        let _watched = crate::watchdog::watch();
-        let digest = self.hash.finish();
-        self.file.write_all(&digest.0)?;
-        self.file.flush()?;
-        self.file.get_ref().sync_all()?;
-        fs::rename(&self.temporary, &self.target)?;
-        folder::sync(self.target.parent().unwrap_or(Path::new(".")))?;
-        let invalid = || io::Error::new(io::ErrorKind::InvalidData, "the file is incomplete");
-        Run::open(&self.target)?.ok_or_else(invalid)
-    }
+/// The rows of several runs in key order. An error comes as soon as it is met.
+fn merged<const N: usize>(
+    runs: impl Iterator<Item = impl Iterator<Item = io::Result<Row<N>>>>,
+) -> impl Iterator<Item = io::Result<Row<N>>> {
+    let mut runs = Vec::from_iter(runs.map(Iterator::peekable));
+    std::iter::from_fn(move || {
+        let heads = runs.iter_mut().enumerate();
+        let heads = heads.filter_map(|(place, rows)| Some((rows.peek()?.as_ref().ok(), place)));
+        let (_, least) = heads.min()?;
+        runs[least].next()
+    })
 }
 
 /// The run files in a directory, sorted by name.

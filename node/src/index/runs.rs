@@ -41,7 +41,6 @@ impl Runs {
         let mut writer = Writer {
             folder: folder.to_owned(),
             runs: runs.clone(),
-            may_merge: true,
         };
         std::thread::Builder::new()
             .name("index".to_owned())
@@ -92,10 +91,12 @@ impl Runs {
         }
     }
 
-    /// Waits for the thread to end, so that the folder can be opened again.
-    pub(super) fn close(self) {
+    /// Waits for the thread to end, so that the folder can be opened again. Returns the last run
+    /// that it has written.
+    pub(super) fn close(mut self) -> Result<Option<Arc<Run>>, IndexError> {
         drop(self.segments);
-        self.done.iter().for_each(drop);
+        let last = self.done.iter().last().transpose()?;
+        Ok(last.or(self.runs.pop()))
     }
 
     /// Collects the runs that the writer thread has finished.
@@ -124,9 +125,6 @@ impl Runs {
 struct Writer {
     folder: PathBuf,
     runs: Vec<Arc<Run>>,
-    /// Cleared when a run is found damaged. The node continues without merging, and the next start
-    /// rebuilds that run.
-    may_merge: bool,
 }
 
 impl Writer {
@@ -140,15 +138,11 @@ impl Writer {
         let run = Arc::new(Run::write(&self.folder, segment, end).map_err(failed)?);
         self.runs.push(Arc::clone(&run));
         report(run);
-        while self.may_merge
-            && let Some(from) = self.mergeable()
-        {
+        while let Some(from) = self.mergeable() {
             match self.merge(from) {
                 Ok(merged) => report(merged),
-                Err(error) if is_about_a_damaged_run(&error) => {
-                    tracing::error!(%error, "the index is damaged");
-                    self.may_merge = false;
-                }
+                // The scrub rebuilds that run, and a later segment resumes the merging.
+                Err(_) if self.runs[from..].iter().any(|run| run.is_damaged()) => break,
                 Err(error) => return Err(error),
             }
         }
@@ -165,9 +159,6 @@ impl Writer {
     }
 
     fn merge(&mut self, from: usize) -> Result<Arc<Run>, IndexError> {
-        for run in &self.runs[from..] {
-            check(run)?;
-        }
         let merged = Run::merge(&self.folder, &self.runs[from..]);
         let merged = Arc::new(merged.map_err(|source| IndexError::file(&self.folder, source))?);
         for old in self.runs.drain(from..) {
@@ -179,30 +170,8 @@ impl Writer {
     }
 }
 
-/// Verifies a run and removes it if it is damaged, so that the next start rebuilds it.
-pub(super) fn check(run: &Run) -> Result<(), IndexError> {
-    let path = run.path().to_owned();
-    match run.check() {
-        Ok(()) => Ok(()),
-        Err(error) if error.kind() == io::ErrorKind::InvalidData || folder::is_damage(&error) => {
-            remove(&path).map_err(|source| IndexError::file(&path, source))?;
-            Err(IndexError::Damaged { path })
-        }
-        Err(source) => Err(IndexError::file(&path, source)),
-    }
-}
-
-/// Whether a merge failed on a run that is damaged, or was already removed as damaged.
-fn is_about_a_damaged_run(error: &IndexError) -> bool {
-    match error {
-        IndexError::Damaged { .. } => true,
-        IndexError::File { source, .. } => source.kind() == io::ErrorKind::NotFound,
-        _ => false,
-    }
-}
-
 /// Removes an invalid run file, which is then rebuilt from the history.
-fn remove(path: &Path) -> io::Result<()> {
+pub(super) fn remove(path: &Path) -> io::Result<()> {
     fs::remove_file(path).or_else(|_| folder::set_aside(path))
 }
 

@@ -1,6 +1,6 @@
 //! Rows of the leaves that are not in a run yet.
 
-use super::offsets::BundleEnds;
+use super::offsets::StoredLeaves;
 use super::row::{Key, Span, leaf_of};
 use wattle_ordered::{Map, Set};
 
@@ -14,7 +14,7 @@ pub(super) struct Segment {
     /// Rows with a value.
     pub(super) results: Map<Key, Vec<u8>>,
     /// The offsets of its full bundles.
-    pub(super) offsets: Vec<BundleEnds>,
+    pub(super) offsets: Vec<StoredLeaves>,
 }
 
 impl Segment {

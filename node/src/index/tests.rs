@@ -1,4 +1,5 @@
 use super::*;
+use crate::history::History;
 use wattle_formats::batch::Batch;
 use wattle_formats::event::{Action, EVENT_VERSION, EventBody, SignedEvent};
 use wattle_formats::keys::SigningKey;
@@ -123,12 +124,10 @@ fn check(index: &Index, log: &Log, size: u64) {
     let bytes = |leaves| -> usize { log.leaves(leaves).iter().map(|leaf| 2 + leaf.len()).sum() };
     for leaf in (0..size / 256 * 256).step_by(251) {
         let count = (256 - leaf % 256).min(3);
-        let found = offsets.bytes_of(leaf, count as usize).unwrap();
-        assert_eq!(
-            found.start as usize,
-            bytes(leaf / 256 * 256..leaf),
-            "{leaf}"
-        );
+        let (found, stored) = offsets.find(leaf, count as usize).unwrap();
+        assert!(stored[0].matches(&log.leaf(leaf)));
+        assert!(!stored[0].matches(&log.leaf(leaf + 1)));
+        assert_eq!(found.start, bytes(leaf / 256 * 256..leaf), "{leaf}");
         assert_eq!(found.len(), bytes(leaf..leaf + count), "{leaf}");
     }
 }
@@ -234,30 +233,41 @@ fn missing_or_invalid_index_files_are_rebuilt() {
 }
 
 #[test]
-fn corrupt_row_is_detected_by_the_digest() {
+fn damaged_block_gives_an_error_or_the_right_rows_and_is_rebuilt_while_running() {
     let folder = tempfile::tempdir().unwrap();
-    let history_folder = folder.path().join("h");
     let index_folder = folder.path().join("i");
     let log = Log::new();
-    let mut history = History::open(&history_folder).unwrap();
+    let mut history = History::open(&folder.path().join("h")).unwrap();
     let mut index = Index::open(&index_folder, &history).unwrap();
-    let size = SEGMENT_LEAVES + 1;
+    let size = 2 * SEGMENT_LEAVES + 1;
     grow(&mut history, &mut index, &log, size);
-    wait_for_runs(&mut index, 1);
-    index.files()[0].check().unwrap();
-    let path = names(&index_folder).swap_remove(0);
-    let mut bytes = std::fs::read(&path).unwrap();
-    let middle = bytes.len() / 2;
-    bytes[middle] ^= 1;
-    std::fs::write(&path, bytes).unwrap();
-    let error = index.files()[0].check().unwrap_err();
-    assert!(
-        matches!(&error, IndexError::Damaged { path: p } if *p == path),
-        "{error}"
-    );
-    assert!(!path.exists(), "the next start makes it again");
-    drop(index);
-    check(&Index::open(&index_folder, &history).unwrap(), &log, size);
+    wait_for_runs(&mut index, 2);
+    let path = names(&index_folder).swap_remove(1);
+    let good = std::fs::read(&path).unwrap();
+
+    let mut refused = 0;
+    for eighth in 0..8 {
+        let mut bytes = good.clone();
+        bytes[good.len() * eighth / 8 + 100] ^= 1;
+        std::fs::write(&path, bytes).unwrap();
+        for of in 0..3 {
+            let funds = index.funds(ParticipantId(of), Timestamp(0), Timestamp(u64::MAX));
+            match funds.leaves() {
+                Ok(found) => assert_eq!(found, deposits(size, of)),
+                Err(_) => {
+                    assert!(index.files().is_damaged());
+                    refused += 1;
+                }
+            }
+        }
+
+        assert_eq!(index.files().checks().filter(Result::is_err).count(), 1);
+        index.files().rebuild(&mut history.full_files()).unwrap();
+        assert!(!index.files().is_damaged());
+        assert!(std::fs::read(&path).unwrap() == good);
+        check(&index, &log, size);
+    }
+    assert!(refused > 0, "no flipped bit was in the rows that were read");
 }
 
 #[test]
@@ -295,13 +305,14 @@ fn corrupt_index_file_stops_merging_but_not_indexing() {
     grow(&mut history, &mut index, &log, 7 * SEGMENT_LEAVES);
     wait_for_runs(&mut index, 7);
     let third = names(&index_folder).swap_remove(2);
-    std::fs::remove_file(&third).unwrap();
-    std::fs::create_dir(&third).unwrap();
-    // The scrub may find and remove it first.
-    assert!(index.files()[2].check().is_err());
+    let mut bytes = std::fs::read(&third).unwrap();
+    *bytes.last_mut().unwrap() ^= 1;
+    std::fs::write(&third, bytes).unwrap();
     let size = 9 * SEGMENT_LEAVES + 1;
     grow(&mut history, &mut index, &log, size);
     wait_for_runs(&mut index, 9);
+    assert!(index.files().is_damaged());
+    index.files().rebuild(&mut history.full_files()).unwrap();
     check(&index, &log, size);
     drop(index);
     let mut index = Index::open(&index_folder, &history).unwrap();

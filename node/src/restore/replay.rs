@@ -79,22 +79,9 @@ impl Replay {
 
 /// All entries in a directory, up to the end of the widest partial bundle.
 pub(super) fn leaves(folder: &Path) -> impl Iterator<Item = anyhow::Result<Leaf>> + use<> {
-    leaves_from(folder, 0)
-}
-
-/// The batches in a directory, from the one that begins at entry `first`.
-pub(crate) fn batches_from(
-    folder: &Path,
-    first: u64,
-) -> impl Iterator<Item = anyhow::Result<Vec<Leaf>>> + use<> {
-    batches(leaves_from(folder, first - 1))
-}
-
-fn leaves_from(folder: &Path, first: u64) -> impl Iterator<Item = anyhow::Result<Leaf>> + use<> {
-    let width = u64::from(TILE_WIDTH);
     let files = HistoryReader::new(folder);
     let mut is_over = false;
-    let bundles = (first / width..).map_while(move |index| {
+    let bundles = (0..).map_while(move |index| {
         let leaves: Vec<_> = match (!is_over).then(|| bundle(&files, index))? {
             Ok(leaves) => leaves.into_iter().map(Ok).collect(),
             Err(error) => vec![Err(error)],
@@ -102,7 +89,7 @@ fn leaves_from(folder: &Path, first: u64) -> impl Iterator<Item = anyhow::Result
         is_over = leaves.len() < usize::from(TILE_WIDTH);
         Some(leaves)
     });
-    bundles.flatten().skip((first % width) as usize)
+    bundles.flatten()
 }
 
 fn bundle(files: &HistoryReader, index: u64) -> anyhow::Result<Vec<Leaf>> {
@@ -117,7 +104,7 @@ fn bundle(files: &HistoryReader, index: u64) -> anyhow::Result<Vec<Leaf>> {
 }
 
 /// Groups the entries after the first by batch.
-pub(super) fn batches(
+pub(crate) fn batches(
     leaves: impl Iterator<Item = anyhow::Result<Leaf>>,
 ) -> impl Iterator<Item = anyhow::Result<Vec<Leaf>>> {
     let mut leaves = leaves.skip(1).peekable();

@@ -62,6 +62,7 @@ pub(crate) fn open_index(
                 std::thread::sleep(BUNDLE_PAUSE);
                 checker.retry(&mut files);
             }
+            history.suspects().remove(bundle);
         }
         // Without progress, the next attempt would fail in the same way.
         if history.repaired() == repaired {

@@ -5,8 +5,9 @@ use std::io;
 use std::path::PathBuf;
 
 /// The remedy for a store that has lost data.
-const REJOIN: &str = "keep the directory for inspection and rejoin under a new id, because a \
-     node that has lost its voting record cannot restart safely";
+const REJOIN: &str = "keep the directory for inspection and rejoin under a new id, or restore the \
+     park if this was its only voter, because a node that has lost its voting record cannot \
+     restart safely";
 
 /// Why a store cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -66,7 +67,7 @@ pub enum StorageError {
     #[error(
         "the store in {path} is missing or empty, but this node has run before and cannot vote \
          safely without it; put the original store back (not a backup), or rejoin under a new id \
-         with new keys"
+         with new keys, or restore the park if this was its only voter"
     )]
     Forgotten {
         /// The folder.

@@ -21,8 +21,8 @@ const CLOSING: Duration = Duration::from_secs(2);
 /// The name prefix of threads whose panics must not end the node.
 const THREADS: &str = "sled";
 
-/// The keys of caches that earlier versions kept.
-const RETIRED: [&str; 4] = ["day3/", "usage1/", "usage3/", "profile1/"];
+/// What a cleanly closed cache says of itself. A cache that says anything else is discarded.
+const CLOSED: &str = "closed 1\n";
 
 /// A handle to the totals cache; cheap to clone.
 #[derive(Debug, Clone)]
@@ -81,7 +81,7 @@ impl Sums {
 
 fn serve(folder: &Path, requests: &Receiver<Request>) -> Result<(), String> {
     let mark = mark(folder);
-    if mark.exists() {
+    if folder.exists() && fs::read_to_string(&mark).ok().as_deref() != Some(CLOSED) {
         fs::remove_dir_all(folder).map_err(|error| error.to_string())?;
     }
     fs::create_dir_all(folder)
@@ -93,11 +93,6 @@ fn serve(folder: &Path, requests: &Receiver<Request>) -> Result<(), String> {
         .flush_every_ms(None)
         .cache_capacity(CACHE_BYTES);
     let database = settings.open().map_err(|error| error.to_string())?;
-    for prefix in RETIRED {
-        for key in database.scan_prefix(prefix).keys().flatten() {
-            database.remove(key).map_err(|error| error.to_string())?;
-        }
-    }
     for request in requests {
         match request {
             Request::Get(keys, reply) => {
@@ -115,7 +110,7 @@ fn serve(folder: &Path, requests: &Receiver<Request>) -> Result<(), String> {
             Request::Close(closed) => {
                 database.flush().map_err(|error| error.to_string())?;
                 drop(database);
-                let _ = fs::remove_file(&mark);
+                let _ = fs::write(&mark, CLOSED);
                 let _ = closed.try_send(());
                 return Ok(());
             }
@@ -124,9 +119,9 @@ fn serve(folder: &Path, requests: &Receiver<Request>) -> Result<(), String> {
     Ok(())
 }
 
-/// The file that is there while sled is open, and after a crash.
+/// The file that says whether sled was closed.
 fn mark(folder: &Path) -> PathBuf {
-    folder.join("open")
+    folder.join("state")
 }
 
 /// Keeps a panic in a sled thread from ending the node. The hook parks that thread forever, so

@@ -101,7 +101,7 @@ impl Tls {
         let mut authorities = self.authorities();
         for index in changes.filter(|index| *index > 0) {
             if !authorities.events.contains_key(&index)
-                && let Some(leaf) = view.history.leaf(index)?
+                && let Some(leaf) = view.history.entry(index).map_err(io::Error::other)?
                 && let Ok(Entry::Event { signed, .. }) = Entry::decode(&leaf)
             {
                 authorities.events.insert(index, hex::encode(&signed));

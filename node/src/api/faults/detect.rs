@@ -73,16 +73,18 @@ pub(super) async fn of_this_node(api: &Api) -> Result<Detection, Failure> {
         of_park.retain(|it| it.code != FaultCode::LedgerAhead || !is_outvoted);
         let is_skewed =
             is_outvoted || shared.clock_speed == 1 && view.watch.clock_off_ms().is_some();
-        (status, of_park, is_skewed, addresses::members(view).0)
+        let mut of_node = of_files(&shared, view);
+        of_node.extend(is_skewed.then(|| Fault::new(FaultCode::ClockSkew, Some(shared.node))));
+        (status, of_park, of_node, addresses::members(view).0)
     });
-    let (mut status, mut of_park, is_skewed, members) = asked.await?;
+    let (mut status, mut of_park, of_node, members) = asked.await?;
     let api = api.clone();
     let checked = calculate(move || {
         status.disk_free_bytes = free_bytes(&api);
         // Certificates are judged by the clock that the node follows.
         let now = wall_ms().saturating_add_signed(-status.clock_step_ms.unwrap_or(0));
         let mut faults = detect::of_node(&status, Timestamp(now));
-        faults.extend(is_skewed.then(|| Fault::new(FaultCode::ClockSkew, Some(api.node))));
+        faults.extend(of_node);
         faults.extend(of_machine(&api, &members));
         let brief = api.faults.detection.take_brief(&mut faults);
         of_park.extend(
@@ -157,6 +159,17 @@ impl DetectorState {
     }
 }
 
+/// Damage that a read or the scrub has met, until it is repaired.
+fn of_files(api: &Api, view: &View) -> Vec<Fault> {
+    let fault = |code| Fault::new(code, Some(api.node));
+    let suspect = view.history.suspects().first();
+    let history = api.scrub.first_damaged().or(suspect);
+    let history = history.map(|path| fault(FaultCode::HistoryDamaged).about(path));
+    let index = view.index.files().is_damaged();
+    let index = index.then(|| fault(FaultCode::IndexDamaged));
+    history.into_iter().chain(index).collect()
+}
+
 /// The faults that the status does not show.
 fn of_machine(api: &Api, members: &[NodeRecord]) -> Vec<Fault> {
     let fault = |code| Fault::new(code, Some(api.node));
@@ -167,8 +180,6 @@ fn of_machine(api: &Api, members: &[NodeRecord]) -> Vec<Fault> {
         addresses::publish(api, members).map(|it| fault(FaultCode::AddressChanged).about(it)),
         clone(api, members),
         internal_error(api),
-        (api.scrub.first_damaged()).map(|it| fault(FaultCode::HistoryDamaged).about(it)),
-        when(api.scrub.is_index_damaged(), FaultCode::IndexDamaged),
         when(is_crowded, FaultCode::ConnectionsFull),
         when(
             public.is_some_and(|it| it.warning().is_some()),

@@ -159,6 +159,7 @@ fn may_pass(code: FaultCode) -> bool {
             | FaultCode::ClockStepped
             | FaultCode::ClockSkew
             | FaultCode::HistoryDamaged
+            | FaultCode::IndexDamaged
             | FaultCode::WebhookFailing
             | FaultCode::ConnectionsFull
     )

@@ -17,7 +17,7 @@ use super::tenant::participant;
 use crate::api::Api;
 use crate::api::access::Reader;
 use crate::api::failure::Failure;
-use crate::history::HistoryReader;
+use crate::history::{FullFiles, HistoryReader};
 use crate::panics::contain;
 
 /// Compression takes a core, so further downloads wait until their request times out.
@@ -37,6 +37,7 @@ pub(super) async fn download(State(api): State<Api>, reader: Reader) -> Result<R
         let _permit = permit;
         pack(sealed, 0, out)?.flush()
     })
+    .await
 }
 
 /// `GET /participants/{participant}/view.zip`.
@@ -60,10 +61,11 @@ pub(super) async fn view(
         .map_err(io::Error::other)?;
         zip.finish()?.flush()
     })
+    .await
 }
 
 /// Responds with what `write` makes of the history up to the latest checkpoint.
-fn stream(
+async fn stream(
     api: &Api,
     suffix: &str,
     write: impl FnOnce(&SealedHistory, BufWriter<Chunks>) -> io::Result<()> + Send + 'static,
@@ -74,6 +76,7 @@ fn stream(
         .map_err(|error| Failure::internal("read the checkpoint", &error))?;
     let sealed = SealedHistory {
         history: api.history.clone(),
+        files: api.ask(|view| view.history.full_files()).await?,
         note,
     };
     let (_, checkpoint) = export::checkpoint(&sealed)
@@ -108,6 +111,7 @@ fn stream(
 /// The history up to one checkpoint.
 struct SealedHistory {
     history: HistoryReader,
+    files: FullFiles,
     note: Option<Vec<u8>>,
 }
 
@@ -117,7 +121,7 @@ impl Source for SealedHistory {
             return self.history.checkpoint_of(size);
         }
         match path.parse() {
-            Ok(tile) => self.history.tile(&tile),
+            Ok(tile) => self.files.tile(&tile).map_err(io::Error::other),
             Err(_) => Ok(self.note.clone().filter(|_| path == "checkpoint")),
         }
     }

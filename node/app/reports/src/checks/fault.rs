@@ -165,7 +165,7 @@ fn summary(fault: &Fault) -> String {
         ),
         FaultCode::DiskLow => tr!("the disk of {} is almost full", machine),
         FaultCode::HistoryDamaged => tr!(
-            "exports and backups from {} fail, because no other node has supplied a damaged file",
+            "some bills, exports and backups from {} fail until a damaged file is repaired",
             machine
         ),
         FaultCode::IndexDamaged => tr!("the index of {} is damaged", machine),
@@ -265,7 +265,10 @@ fn remedy(fault: &Fault) -> String {
             "add the stopped machine as a new node with `wattle node register --listen ADDRESS`, \
              or erase its data; to keep it instead, see docs/guides/operator/cluster.md"
         ),
-        FaultCode::RaftLogFull | FaultCode::IndexDamaged => {
+        FaultCode::IndexDamaged => {
+            tr!("wait for the node to rebuild it from its history, and check that machine's disk")
+        }
+        FaultCode::RaftLogFull => {
             tr!("check that machine's disk, and run there: sudo systemctl restart wattled")
         }
         FaultCode::DiskLow => tr!(

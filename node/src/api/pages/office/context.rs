@@ -307,7 +307,7 @@ impl Archive for OfficeContext {
     fn recalculate(&self, pricing: &mut Pricing) -> Option<Result<Ledger, Refusal>> {
         for month in pricing.months() {
             let locked = Handle::current().block_on(corrections::locked_ledger(&self.api, month));
-            if let Err(refusal) = pricing.add_month(month, locked.ok()??) {
+            if let Err(refusal) = pricing.add_month(month, *locked.ok()??) {
                 return Some(Err(refusal));
             }
         }
