@@ -45,6 +45,7 @@ mod it {
     mod offices;
     mod own;
     pub(crate) mod park;
+    mod previous;
     mod promise;
     mod recovery;
     mod registers;

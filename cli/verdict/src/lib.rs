@@ -4,6 +4,7 @@
 //! - `verdict`: the result; `told`: its findings; `figures`: its totals; `page`: the signed report
 //! - `months`: whether anyone was overcharged; `dropped`: what a restore discarded
 //! - `earlier`: the reader's earlier copy; `succession`: changes of voters, and the next policy
+//! - `previous`: this computer's earlier verifications
 //! - `coverage`: what every report states about its data
 //! - `reports`: carbon, green energy, certificates and market surveillance
 //!
@@ -20,6 +21,7 @@ pub mod figures;
 mod months;
 pub mod page;
 mod period;
+pub mod previous;
 pub mod recovery;
 pub mod reports;
 pub mod succession;

@@ -3,7 +3,7 @@
 use tr::tr;
 use wattle_formats::nodes::NodeStanding;
 use wattle_formats::registration::NodeId;
-use wattle_verify::claim::Report;
+use wattle_verify::claim::{Report, Unlinked};
 use wattle_verify::voters::{Obstacle, PinnedEntries, SealDoubt, Succession, VoterSet};
 use wattle_words::message;
 
@@ -72,7 +72,6 @@ pub fn loss(succession: &Succession) -> String {
 /// Why trust cannot move, as a clause.
 pub fn cause(obstacle: Obstacle) -> String {
     match obstacle {
-        Obstacle::Unchanged => tr!("this ledger's voting nodes have never changed"),
         Obstacle::OtherLedger => tr!("this export is not from the ledger that your policy names"),
         Obstacle::Unsealed => tr!("too few of the ledger's own voting nodes signed this export"),
         Obstacle::Cut => tr!(
@@ -97,10 +96,11 @@ pub fn cause(obstacle: Obstacle) -> String {
     }
 }
 
-/// The verdict on an export whose signatures leave a doubt.
+/// The verdict on an export whose signatures leave a doubt, or that ends before the policy's pin.
 pub(crate) fn undecided_sentence(report: &Report) -> Option<String> {
-    let obstacle = match (report.seal_doubt()?, report.succession()) {
-        (SealDoubt::TooFewVoters, _) => Obstacle::Unsealed,
+    let obstacle = match (report.seal_doubt(), report.succession()) {
+        (None, _) if report.unlinked != Some(Unlinked::BelowPin) => return None,
+        (Some(SealDoubt::TooFewVoters), _) => Obstacle::Unsealed,
         (_, Err(obstacle)) => obstacle,
         (_, Ok(succession)) => {
             return Some(match succession.restores.last() {
@@ -123,10 +123,6 @@ pub(crate) fn undecided_sentence(report: &Report) -> Option<String> {
 
 /// What an intact verdict adds about the reader's policy.
 pub(crate) fn notice(report: &Report) -> Option<String> {
-    if let Err(obstacle @ Obstacle::Older(_)) = report.succession() {
-        return Some(tr!("WARNING: {}.", cause(obstacle)));
-    }
-
     let voters = report.voters.as_ref()?.voters.len();
     Some(tr!(
         "A stronger policy is available: yours names only {0} of the {1} voting nodes.",

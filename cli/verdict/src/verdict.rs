@@ -10,6 +10,7 @@ use wattle_formats::recovery::Record;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_verify::claim::{Claim, Finding, Report, Status, Unlinked};
 use wattle_verify::coverage::{Coverage, Stage};
+use wattle_verify::previous::Previous;
 use wattle_verify::recovery::{Discarded, Recovered};
 use wattle_verify::voters::Obstacle;
 use wattle_words::message;
@@ -17,7 +18,7 @@ use wattle_words::message;
 use crate::dropped::DroppedEntry;
 pub use crate::period::period_text;
 use crate::told::FailureDescription;
-use crate::{figures, recovery, succession};
+use crate::{figures, previous, recovery, succession};
 use wattle_defaults::published::table_month;
 use wattle_formats::books::{OfficeReadings, Reconciliation, ResaleLimit};
 use wattle_formats::identifier::Retraction;
@@ -65,6 +66,9 @@ pub struct Verdict<'a> {
     /// Why the requested totals are missing.
     pub withheld: Option<String>,
     unlinked: Option<Unlinked>,
+    previous: Option<&'a Previous>,
+    /// Whether this computer has a record of the verification.
+    remembered: bool,
     recovered: &'a [Recovered],
     recovery: &'a [Record],
     discarded: Option<Discarded>,
@@ -107,6 +111,7 @@ impl<'a> Verdict<'a> {
     ) -> Verdict<'a> {
         let summary = &report.summary;
         let holds = report.is_ok();
+        let is_credible = report.is_credible();
         let has = |status| report.claims.iter().any(|it| it.status == status);
         let status = match (holds, has(Status::Failed)) {
             (true, _) => Status::Ok,
@@ -160,8 +165,10 @@ impl<'a> Verdict<'a> {
             coverage: holds.then_some(coverage),
             withheld,
             unlinked: report.unlinked,
-            recovered: &summary.recovered,
-            recovery: &summary.recovery,
+            previous: report.previous.as_ref(),
+            remembered: holds,
+            recovered: if is_credible { &summary.recovered } else { &[] },
+            recovery: if is_credible { &summary.recovery } else { &[] },
             discarded: report.discarded,
             dropped: Vec::new(),
             overcharge: PeriodExcess::of_verdict(&reconciliations),
@@ -188,6 +195,16 @@ impl<'a> Verdict<'a> {
         self
     }
 
+    /// Says so if the verification has passed, but its record was not saved.
+    #[must_use]
+    pub fn saved(mut self, is_saved: bool) -> Verdict<'a> {
+        if self.remembered && !is_saved {
+            self.remembered = false;
+            self.reason = format!("{} {}", self.reason, previous::unsaved());
+        }
+        self
+    }
+
     /// Whether somebody was overcharged. An intact ledger is then no good news.
     pub fn has_excess(&self) -> bool {
         self.overcharge
@@ -197,10 +214,12 @@ impl<'a> Verdict<'a> {
 
     /// The [`reason`](Verdict::reason) for a reader, which says "passed" only without an excess.
     pub fn integrity_text(&self, report: &Report) -> String {
-        if self.holds() && self.has_excess() {
+        if !self.holds() || !self.has_excess() {
+            self.reason.clone()
+        } else if self.remembered {
             passed_sentence(report, true)
         } else {
-            self.reason.clone()
+            format!("{} {}", passed_sentence(report, true), previous::unsaved())
         }
     }
 
@@ -257,13 +276,11 @@ impl<'a> Verdict<'a> {
     /// Two lines: whether the ledger is intact, and whether
     /// anyone was overcharged.
     pub fn answers(&self, report: &Report) -> [String; 2] {
-        let is_altered = [changed_sentence(), message!("verdict.fork")].contains(&self.reason)
-            || matches!(report.succession(), Err(Obstacle::RolledBack(_)));
         let integrity = if report.is_ok() && report.unchecked > 0 {
             tr!("yes, from entry {} on", report.unchecked)
         } else if report.is_ok() {
             tr!("yes")
-        } else if is_altered {
+        } else if report.is_altered() {
             tr!("NO")
         } else {
             tr!("cannot tell")
@@ -307,12 +324,13 @@ fn failed_sentence(report: &Report, policy: &[u8]) -> String {
         let mut failed = failed.iter();
         failed.all(|name| claims.iter().any(|claim| claim.name() == *name))
     };
-    let is_altered = Claim::ON_LEAVES
-        .iter()
-        .any(|claim| failed.contains(&claim.name()));
-    if let Some(discarded) = report.discarded.filter(|_| !is_altered) {
+    if report.is_altered() {
+        return altered_sentence(report, only(&[Claim::History]));
+    }
+    if let Some(discarded) = report.discarded {
         return recovery::discarded(&discarded);
     }
+
     let policy = Policy::from_file(policy).ok();
     let is_named = |origin: &String| {
         let mut logs = policy.iter().flat_map(|policy| policy.logs());
@@ -323,42 +341,41 @@ fn failed_sentence(report: &Report, policy: &[u8]) -> String {
     if only(&[Claim::Form]) && report.not_covered.iter().any(is_tile) {
         return message!("verdict.old-checkpoint");
     }
-    if only(&[Claim::Form]) {
+    if report.has_failed(Claim::Form) {
         return message!("verdict.damaged");
     }
-    if only(&[Claim::LogSignatures, Claim::Quorum]) {
-        return if !report.origin.as_ref().is_some_and(is_named) {
-            message!("verdict.other-ledger")
-        } else if only(&[Claim::Quorum]) {
-            message!("verdict.no-quorum")
-        } else {
-            message!("verdict.unsigned")
-        };
+    if !report.origin.as_ref().is_some_and(is_named) {
+        message!("verdict.other-ledger")
+    } else if report.has_failed(Claim::LogSignatures) {
+        message!("verdict.unsigned")
+    } else if report.has_failed(Claim::Quorum) {
+        message!("verdict.no-quorum")
+    } else {
+        tr!("No verdict: the earlier verification that you supplied is of another park.")
     }
+}
+
+fn altered_sentence(report: &Report, is_fork: bool) -> String {
     if let Err(obstacle @ Obstacle::RolledBack(_)) = report.succession() {
         return tr!(
             "Verification failed: {}. Keep this export as evidence.",
             succession::cause(obstacle)
         );
     }
-    if only(&[Claim::History]) {
-        return message!("verdict.fork");
+    if is_fork {
+        previous::objection(report).unwrap_or_else(|| message!("verdict.fork"))
+    } else {
+        message!("verdict.altered")
     }
-    changed_sentence()
-}
-
-fn changed_sentence() -> String {
-    message!("verdict.altered")
 }
 
 fn undecided_sentence(report: &Report) -> String {
-    match report.unlinked {
+    let sentence = previous::objection(report).or_else(|| succession::undecided_sentence(report));
+    sentence.unwrap_or_else(|| match report.unlinked {
         Some(Unlinked::Older) => message!("verdict.older"),
         Some(Unlinked::Gap) => message!("verdict.gap"),
-        None => {
-            succession::undecided_sentence(report).unwrap_or_else(|| message!("verdict.unchecked"))
-        }
-    }
+        _ => message!("verdict.unchecked"),
+    })
 }
 
 fn passed_sentence(report: &Report, has_excess: bool) -> String {
@@ -393,7 +410,9 @@ fn passed_sentence(report: &Report, has_excess: bool) -> String {
         .recovered
         .iter()
         .map(|restore| message!("recovery.notice", restore.size));
-    let notices = restores.chain(succession::notice(report));
+    let notices = restores
+        .chain(previous::notice(report))
+        .chain(succession::notice(report));
     let totals = notices.fold(totals, |totals, notice| format!("{totals} {notice}"));
     match coverage.double_signing.len() {
         0 => format!("{scope} {totals}"),

@@ -133,6 +133,37 @@ for (const input of [zipInput, exportInput, policyInput, earlierInput]) {
   });
 }
 
+// --- Earlier verifications ----------------------------------------------------------------------
+
+const RECORD_PREFIX = "wattle-verified/";
+
+/** @returns {Record<string, string>} */
+function records() {
+  try {
+    const own = Object.entries(localStorage).filter(([key]) => key.startsWith(RECORD_PREFIX));
+    return Object.fromEntries(own.map(([key, value]) => [key.slice(RECORD_PREFIX.length), value]));
+  } catch {
+    return {};
+  }
+}
+
+/** Fails if the browser's storage is full or absent. @param {string} key @param {string} value */
+function store(key, value) {
+  try {
+    localStorage.setItem(RECORD_PREFIX + key, value);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Whether the storage takes the records of one more verification. */
+function canSave() {
+  const hasRoom = store("probe", "0".repeat(16_384));
+  if (hasRoom) localStorage.removeItem(`${RECORD_PREFIX}probe`);
+  return hasRoom;
+}
+
 // --- The verifier -------------------------------------------------------------------------------
 
 /** @param {string} id */
@@ -202,13 +233,16 @@ function adoptPolicy(text) {
 }
 
 /**
- * @param {{progress?: number, report?: string, policy?: string, page?: string, address?: string, failed?: string}} reply
+ * @param {{progress?: number, record?: string, report?: string, policy?: string, page?: string, address?: string, failed?: string}} reply
  * @param {number} since
  */
 function receive(reply, since) {
   if (reply.progress !== undefined) {
     bar.value = reply.progress;
     part("left").textContent = left(since, reply.progress);
+  } else if (reply.record !== undefined) {
+    const [key, value] = reply.record.split(" ");
+    store(key, value);
   } else if (reply.report !== undefined) {
     open(URL.createObjectURL(new Blob([reply.report], { type: "text/html" })));
   } else if (reply.policy !== undefined) {
@@ -262,6 +296,8 @@ async function verify() {
       names: [copy.name, policy.name],
       zip: copy.zip?.size,
       earlier: earlier && { name: earlier.name, size: earlier.size },
+      records: records(),
+      can_save: canSave(),
       limit: {
         markup_bp: Math.round(100 * markupInput.valueAsNumber),
         is_weighted: weightedInput.checked,

@@ -61,6 +61,8 @@ const page = {
   },
   /** @param {number} length */
   reject: (length) => postMessage({ failed: answer(length) }),
+  /** @param {number} length */
+  remember: (length) => postMessage({ record: answer(length) }),
   list: () => giveText([...files.keys()].join("\n")),
   /** @param {number} thousandths */
   progress: (thousandths) => postMessage({ progress: thousandths }),

@@ -12,7 +12,9 @@ use std::io::{self, Read, Seek, SeekFrom};
 use wattle_archive::Archive;
 use wattle_formats::books::ResaleLimit;
 use wattle_formats::export::{CHECKPOINT_BYTES_MAX, Progress, Source};
+use wattle_formats::hex;
 use wattle_verdict::earlier::EarlierCopy;
+use wattle_verify::previous::{RecordFile, VerifiedHistory, park_of};
 use wattle_words::language::{Language, install};
 
 use crate::inspection::trust::unusable_earlier;
@@ -30,6 +32,8 @@ unsafe extern "C" {
     safe fn slice(is_earlier: bool, offset: u64, len: usize);
     /// Tells the page that there is no verdict. The output buffer holds the reason.
     safe fn reject(len: usize);
+    /// Has the page store a record. The output buffer holds its key, a space, and its value.
+    safe fn remember(len: usize);
     /// Reports progress, in thousandths.
     safe fn progress(thousandths: u32);
 }
@@ -148,6 +152,23 @@ struct Settings {
     earlier: Option<EarlierFile>,
     #[serde(default)]
     limit: ResaleLimit,
+    /// The records of earlier verifications in hexadecimal, by `PARK-ID/SIZE-ROOT`.
+    records: BTreeMap<String, String>,
+    /// Whether the browser has room for another.
+    can_save: bool,
+}
+
+impl Settings {
+    fn history(&self, park: &str) -> VerifiedHistory {
+        let files = self.records.iter().filter_map(|(key, value)| {
+            Some(RecordFile {
+                name: key.strip_prefix(park)?.strip_prefix('/')?.to_owned(),
+                bytes: hex::decode(value).unwrap_or_default(),
+            })
+        });
+        // The fingerprints of a large ledger's seals would not fit in the browser's storage.
+        VerifiedHistory::new(park.to_owned(), files, None)
+    }
 }
 
 /// The third file: an export as a ZIP file, or only its `checkpoint`.
@@ -178,12 +199,12 @@ pub(crate) extern "C" fn verify() -> usize {
     let bytes = take_input();
     let mut parts = bytes.splitn(2, |byte| *byte == b'\n');
     let settings = serde_json::from_slice(parts.next().unwrap_or_default());
-    let settings: Settings = settings.expect("the page sends its settings");
+    let mut settings: Settings = settings.expect("the page sends its settings");
     let language = match settings.language.as_str() {
         "zh-CN" => Language::Chinese,
         _ => Language::English,
     };
-    install(language, settings.messages);
+    install(language, std::mem::take(&mut settings.messages));
     let policy = parts.next().unwrap_or_default();
     let source: Box<dyn Source> = match settings.zip.map(|size| Archive::new(Zip::new(false, size)))
     {
@@ -202,7 +223,16 @@ pub(crate) extern "C" fn verify() -> usize {
         }
     };
 
-    let inspection = Inspection::after(source, policy, earlier.as_ref(), &settings.now, &mut show)
+    let park = park_of(&*source).map_or_else(String::new, |park| park.to_string());
+    let history = settings.history(&park);
+    let store = |record: &RecordFile| {
+        let value = hex::encode(&record.bytes);
+        remember(answer(format!("{park}/{} {value}", record.name)));
+        settings.can_save
+    };
+    let now = &settings.now;
+    let inspection = Inspection::after(source, policy, earlier.as_ref(), history, now, &mut show)
+        .saved_by(store)
         .named(settings.names)
         .earlier_named(settings.earlier.map(|file| file.name))
         .under(settings.limit);

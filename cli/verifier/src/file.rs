@@ -86,7 +86,7 @@ fn selection() -> Markup {
             div {
                 label for="earlier" { "3. " (tr!("Your earlier export (optional)")) }
                 input id="earlier" type="file";
-                p.soft { (tr!("Its ZIP file or its checkpoint shows whether the ledger was rolled back since.")) }
+                p.soft { (tr!("This browser remembers what it has verified. Add an export that you verified elsewhere, as its ZIP file or its checkpoint.")) }
             }
         }
         div.actions {

@@ -26,7 +26,8 @@ use wattle_verdict::verdict::Verdict;
 use wattle_verdict::{page, told};
 use wattle_verify::Verified;
 use wattle_verify::claim::Report;
-use wattle_verify::view::{ViewReport, is_view, verify_view};
+use wattle_verify::previous::VerifiedHistory;
+use wattle_verify::view::{ViewReport, is_view, verify_view_after};
 use wattle_words::document::Document;
 use wattle_words::language::translated;
 use wattle_words::message;
@@ -56,6 +57,8 @@ pub struct Inspection {
     /// What a restore discarded of it.
     dropped: Vec<DroppedEntry>,
     limit: ResaleLimit,
+    /// Whether the browser has stored the record of a passing verification.
+    is_saved: bool,
     /// The verification result, or why there is none.
     verified: Result<Verified, String>,
     /// The monthly reports made so far, or why one is unavailable.
@@ -76,14 +79,17 @@ impl Inspection {
         now: &str,
         progress: &mut dyn FnMut(Progress),
     ) -> Inspection {
-        Inspection::after(source, policy, None, now, progress)
+        let history = VerifiedHistory::default();
+        Inspection::after(source, policy, None, history, now, progress)
     }
 
-    /// Like [`Inspection::of`], but the export must also continue an `earlier` copy.
+    /// Like [`Inspection::of`], but the export must also continue an `earlier` copy, and agree with
+    /// the `history` that this browser has verified.
     pub fn after(
         source: Box<dyn Source>,
         policy: &[u8],
         earlier: Option<&EarlierCopy>,
+        history: VerifiedHistory,
         now: &str,
         progress: &mut dyn FnMut(Progress),
     ) -> Inspection {
@@ -96,11 +102,13 @@ impl Inspection {
                 translated(&error.to_string())
             )),
             Ok(policy) if is_view(&*source) => {
-                view = Some(verify_view(&*source, &policy, progress));
+                view = Some(verify_view_after(&history, &*source, &policy, progress));
                 Err(message!("viewer.is-view"))
             }
             Ok(_) if first > 0 => Err(message!("viewer.increment", first)),
-            Ok(policy) => trust::verify_after(&*source, &policy, earlier, &mut dropped, progress),
+            Ok(policy) => {
+                trust::verify_after(&*source, &policy, earlier, history, &mut dropped, progress)
+            }
         };
         let size = verified.as_ref().map_or(0, |it| it.report.size);
         Inspection {
@@ -111,6 +119,7 @@ impl Inspection {
             earlier_name: earlier.map(|_| "EARLIER-EXPORT".to_owned()),
             dropped,
             limit: ResaleLimit::default(),
+            is_saved: true,
             verified,
             documents: RefCell::default(),
             view,
@@ -142,6 +151,18 @@ impl Inspection {
         Inspection { limit, ..self }
     }
 
+    /// Hands the records of a passing verification to `store`, which says whether it kept them.
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn saved_by(
+        self,
+        store: impl FnMut(&wattle_verify::previous::RecordFile) -> bool,
+    ) -> Inspection {
+        let view = self.view.as_ref().map(|view| &view.report);
+        let reports = self.result().into_iter().chain(view);
+        let is_saved = reports.flat_map(|report| &report.records).all(store);
+        Inspection { is_saved, ..self }
+    }
+
     fn result(&self) -> Result<&Report, &String> {
         self.verified.as_ref().map(|verified| &verified.report)
     }
@@ -163,7 +184,9 @@ impl Inspection {
 
     fn verdict<'a>(&'a self, report: &'a Report) -> Verdict<'a> {
         let told = told::diagnostics(report, &*self.source, &self.names[0]);
-        let mut verdict = Verdict::of(report, &self.policy, told, VERSION).under(self.limit);
+        let mut verdict = Verdict::of(report, &self.policy, told, VERSION)
+            .under(self.limit)
+            .saved(self.is_saved);
         verdict.dropped.clone_from(&self.dropped);
         verdict
     }

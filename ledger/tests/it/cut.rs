@@ -42,7 +42,7 @@ fn full_export(leaves: &[Vec<u8>], genesis: &Genesis) -> Files {
     Files(files_of(leaves, genesis))
 }
 
-fn part(whole: &Files, policy: &Policy, size: u64) -> (SealAt, Files) {
+pub(crate) fn part(whole: &Files, policy: &Policy, size: u64) -> (SealAt, Files) {
     let seal = find_seal(whole, CutAt::Size(size)).unwrap();
     let mut files = Files::default();
     let sink = &mut |path: &str, bytes: &[u8]| {

@@ -25,10 +25,10 @@ const LIFE: [fn(&mut Park); 7] = [
     |park| pay(park, "P4"),
     |park| pay(park, "P5"),
 ];
-const GROWN: usize = 3;
-const PINNED: usize = 5;
+pub(crate) const GROWN: usize = 3;
+pub(crate) const PINNED: usize = 5;
 
-fn after(steps: usize) -> Park {
+pub(crate) fn after(steps: usize) -> Park {
     let mut park = Park::with_default_tenants();
     for step in &LIFE[..steps] {
         step(&mut park);
@@ -37,7 +37,7 @@ fn after(steps: usize) -> Park {
     park
 }
 
-fn seal(park: &mut Park) {
+pub(crate) fn seal(park: &mut Park) {
     if park
         .seals
         .last()
@@ -48,7 +48,7 @@ fn seal(park: &mut Park) {
     }
 }
 
-fn pay(park: &mut Park, reference: &str) {
+pub(crate) fn pay(park: &mut Park, reference: &str) {
     let deposit = Action::Deposit {
         participant: ParticipantId(1),
         amount: Money(1_000_000_000),
@@ -84,7 +84,7 @@ fn take_over(park: &mut Park) {
     seal(park);
 }
 
-fn export(park: &Park, signers: &[u64]) -> Files {
+pub(crate) fn export(park: &Park, signers: &[u64]) -> Files {
     let genesis = park.ledger.genesis();
     let head = (park.ledger.size(), park.ledger.root());
     let mut files = node(signers[0]).export(genesis, &park.leaves, 1);
@@ -104,7 +104,7 @@ fn report(park: &Park, signers: &[u64], policy: &Policy) -> Report {
 }
 
 /// The policy of three voters, as its file is read again.
-fn pinned_policy() -> Policy {
+pub(crate) fn pinned_policy() -> Policy {
     let park = after(PINNED);
     let report = report(&park, &[1, 2, 3], &park.ledger.genesis().policy());
     let next = report.succession().unwrap().policy(None).unwrap();
@@ -138,7 +138,8 @@ fn rollback_fails_even_if_the_policys_own_quorum_signs_it() {
     assert!(forked.claims.iter().any(|row| row.status == Status::Failed));
 
     let older = report(&after(GROWN), &[1, 2, 3], &pinned_policy());
-    assert!(older.is_ok() && matches!(older.succession(), Err(Obstacle::Older(_))));
+    assert!(!older.is_ok() && !older.is_altered());
+    assert!(matches!(older.succession(), Err(Obstacle::Older(_))));
 }
 
 #[test]

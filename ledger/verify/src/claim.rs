@@ -1,5 +1,6 @@
 //! The checks of a verification, and their results.
 
+use crate::previous::{Previous, RecordFile, SealsRead};
 use crate::reason::{Reason, reason};
 use crate::summary::Summary;
 use crate::voters::{Obstacle, SealDoubt, Succession, VoterReport};
@@ -160,7 +161,7 @@ pub struct Difference {
     pub expected: Entry,
 }
 
-/// Why an export cannot be linked to an earlier verification. Neither case is evidence of a fork.
+/// Why an export cannot be linked to an earlier verification. None of these is evidence of a fork.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Unlinked {
@@ -168,6 +169,12 @@ pub enum Unlinked {
     Older,
     /// The export starts after the earlier verification ended.
     Gap,
+    /// The export ends before the policy's pin, or lacks the policy's last restore.
+    BelowPin,
+    /// An accepted restore has replaced the export's history.
+    Replaced,
+    /// The record of an earlier verification is damaged, or its signers are not trusted.
+    UnusableRecord,
 }
 
 /// The results of a verification.
@@ -189,6 +196,10 @@ pub struct Report {
     pub unlinked: Option<Unlinked>,
     /// The restore that discarded entries which the caller had seen.
     pub discarded: Option<crate::recovery::Discarded>,
+    /// The export's relation to what this computer has verified of its park.
+    pub previous: Option<Previous>,
+    /// What this computer should save for later verifications, if this one passed.
+    pub records: Vec<RecordFile>,
     /// The policy's cosigners that cosigned, and when, in seconds since 1970.
     pub cosigners: BTreeMap<String, u64>,
     /// How the voters changed, or `None` if they never did.
@@ -201,9 +212,30 @@ pub struct Report {
     pub summary: Summary,
     pub(crate) succession: Option<Result<Succession, Obstacle>>,
     pub(crate) doubt: Option<SealDoubt>,
+    /// Whether the park is known to have signed the checkpoint.
+    pub(crate) is_signed: bool,
 }
 
 impl Report {
+    /// Whether the export contradicts something that its park has signed. A missing file does not,
+    /// and neither does anything under a checkpoint that no trusted key has signed.
+    pub fn is_altered(&self) -> bool {
+        let is_forked = self.has_failed(Claim::History) && self.discarded.is_none();
+        let mut of_entries = Claim::ON_LEAVES.into_iter();
+        self.is_signed && (is_forked || of_entries.any(|claim| self.has_failed(claim)))
+    }
+
+    /// Whether a check has failed.
+    pub fn has_failed(&self, claim: Claim) -> bool {
+        let mut findings = self.claims.iter();
+        findings.any(|finding| finding.claim == claim.name() && finding.status == Status::Failed)
+    }
+
+    /// Whether what the export says about its voters and restores may be repeated.
+    pub fn is_credible(&self) -> bool {
+        !Claim::ALL.into_iter().any(|claim| self.has_failed(claim))
+    }
+
     /// Whether all checks passed for the entries that were read. Unchecked history is not a
     /// failure: the export does not contain it, and the report says so.
     pub fn is_ok(&self) -> bool {
@@ -234,9 +266,19 @@ pub(crate) struct Findings {
     /// The first entry that this program is too old to read.
     pub(crate) newer: Option<u64>,
     pub(crate) doubt: Option<SealDoubt>,
+    /// Whether the earlier verification that was supplied is of another park.
+    pub(crate) is_mismatched: bool,
+    pub(crate) seals: SealsRead,
 }
 
 impl Findings {
+    pub(crate) fn reading(seals: SealsRead) -> Findings {
+        Findings {
+            seals,
+            ..Findings::default()
+        }
+    }
+
     /// Records that verification starts at `from`, and that the first `unchecked` entries have
     /// never been verified.
     pub(crate) fn begin_after(&mut self, from: u64, unchecked: u64, reason: Reason) {
@@ -248,6 +290,26 @@ impl Findings {
     pub(crate) fn unlink(&mut self, why: Unlinked, reason: Reason) {
         self.unlinked = Some(why);
         self.stopped.insert(Claim::History, reason);
+    }
+
+    /// The export cannot be compared with the `size` entries that this computer has verified.
+    pub(crate) fn unlink_from(&mut self, size: u64, why: Unlinked) {
+        let reason = reason!(
+            "the export cannot be linked to the {0} entries that this computer has verified",
+            size
+        );
+        self.unlink(why, reason);
+    }
+
+    /// Other voters than the policy's have sealed the export, but it is a part of a history that
+    /// the policy accepts.
+    pub(crate) fn accept_signers(&mut self) {
+        if self.doubt.take().is_some() {
+            self.stopped.remove(&Claim::LogSignatures);
+            self.stopped.remove(&Claim::Quorum);
+            let reason = "the export is part of a later one that has the policy's signatures";
+            self.history = Some(reason.into());
+        }
     }
 
     /// Records that the entries before `from` were verified earlier.
@@ -340,6 +402,22 @@ impl Findings {
             entry
         );
         self.stop(Claim::ON_MEANING, reason);
+    }
+
+    /// Moves the results into a report. `has_trusted_line` says whether a key of the policy has
+    /// signed the checkpoint.
+    pub(crate) fn conclude(mut self, has_trusted_line: bool, report: &mut Report) {
+        // Voters that follow from the genesis by valid entries speak for the park too.
+        let is_sealed_by_park = self.doubt == Some(SealDoubt::OtherVoters)
+            && self.failed.keys().all(|claim| *claim == Claim::History);
+        report.is_signed = (has_trusted_line || is_sealed_by_park) && !self.is_mismatched;
+
+        report.not_covered = std::mem::take(&mut self.not_covered);
+        report.difference = self.difference.take().map(|difference| *difference);
+        (report.from, report.unchecked) = (self.from, self.unchecked);
+        report.unlinked = self.unlinked;
+        report.doubt = self.doubt;
+        report.claims = self.into_claims();
     }
 
     pub(crate) fn into_claims(mut self) -> Vec<Finding> {

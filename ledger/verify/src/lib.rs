@@ -28,6 +28,7 @@ mod matching;
 mod months;
 mod parallel;
 pub mod prefix;
+pub mod previous;
 pub mod promise;
 pub mod reason;
 pub mod recovery;
@@ -43,9 +44,10 @@ pub mod witnessed;
 use crate::reason::reason;
 use claim::{Claim, Findings, Report};
 use collector::MonthCollector;
+use previous::{Subject, VerifiedHistory};
 use resume::Resumed;
 use start::PriorResults;
-use voters::{SignedCheckpoint, seal};
+use voters::{Obstacle, SignedCheckpoint, pin, seal};
 use wattle_formats::export::Source;
 use wattle_formats::export::{Progress, START_FILE, checkpoint, is_cut};
 use wattle_formats::log::checkpoint::Checkpoint;
@@ -65,6 +67,17 @@ pub struct Options<'a> {
     pub resumed: Option<Resumed>,
     /// A log size, and a callback that receives the ledger at that size to take a snapshot.
     pub at: Option<walk::Stop<'a>>,
+}
+
+/// What a program adds to [`Options`].
+#[derive(Default)]
+pub struct Context {
+    /// The months that were collected up to [`Options::resumed`].
+    pub collected: Option<MonthCollector>,
+    /// The month to which the totals are limited.
+    pub month: Option<LocalMonth>,
+    /// What this computer has verified of the park.
+    pub history: VerifiedHistory,
 }
 
 /// The outcome of a verification.
@@ -101,27 +114,37 @@ pub fn verify_month(
     month: Option<LocalMonth>,
     progress: &mut dyn FnMut(Progress),
 ) -> Verified {
-    verify_collected(source, policy, options, None, month, progress)
+    let context = Context {
+        month,
+        ..Context::default()
+    };
+    verify_in(context, source, policy, options, progress)
 }
 
-/// Like `verify_month`, with the months that were collected up to [`Options::resumed`].
-pub fn verify_collected(
+/// Like `verify_with`, and builds on what this computer has kept.
+pub fn verify_in(
+    context: Context,
     source: &dyn Source,
     policy: &Policy,
     options: Options<'_>,
-    collected: Option<MonthCollector>,
-    month: Option<LocalMonth>,
     progress: &mut dyn FnMut(Progress),
 ) -> Verified {
-    let mut findings = Findings::default();
+    let Context {
+        collected,
+        month,
+        history,
+    } = context;
+    let mut findings = Findings::reading(history.seals_to_read());
+    let mut has_trusted_line = false;
     let mut ledger = None;
     let mut checked = None;
     let mut discarded = None;
 
     let mut report = match read_checkpoint(source, &mut findings) {
         Some((note, checkpoint)) => {
+            let is_cut = is_cut(source).unwrap_or(false);
             let verdict = policy.evaluate(&note);
-            judge_signatures(&verdict, policy, &mut findings);
+            has_trusted_line = judge_signatures(&verdict, policy, &mut findings);
 
             let kept = options.resumed.as_ref();
             discarded = kept.and_then(|kept| recovery::discards_ledger(source, &kept.ledger));
@@ -147,7 +170,7 @@ pub fn verify_collected(
 
             match walked.own_policies.last() {
                 Some(own) => seal::judge(&note, own, policy, &verdict, &mut findings),
-                None if is_cut(source).unwrap_or(false) => {
+                None if is_cut => {
                     seal::judge_names(&checkpoint, policy, &verdict, &mut findings);
                 }
                 None => {}
@@ -166,11 +189,27 @@ pub fn verify_collected(
                 verdict: &verdict,
             };
             let voters = signed.report(&walked);
-            let succession = signed.succession(&walked, voters.as_ref(), &mut findings);
+            let mut succession = signed.succession(&walked, voters.as_ref(), &mut findings);
+
+            let subject = Subject {
+                signed: &signed,
+                recovery: &walked.summary.recovery,
+                first: if is_cut { findings.from } else { 0 },
+            };
+            let (previous, is_proven) = match walked.ledger {
+                Some(_) if discarded.is_none() => history.judge(&subject, &mut findings),
+                _ => (None, false),
+            };
+            match succession {
+                Err(Obstacle::Older(size)) if !is_proven => pin::leave_open(size, &mut findings),
+                Ok(_) if !findings.has_sound_entries() => succession = Err(Obstacle::Unverified),
+                _ => {}
+            }
 
             (ledger, checked) = (walked.ledger, Some(note));
             Report {
                 voters,
+                previous,
                 succession: Some(succession),
                 origin: Some(checkpoint.origin().to_owned()),
                 size: checkpoint.size(),
@@ -187,17 +226,17 @@ pub fn verify_collected(
     };
 
     report.summary.is_cut = is_cut(source).unwrap_or(true);
-    report.not_covered = std::mem::take(&mut findings.not_covered);
-    report.difference = findings.difference.take().map(|difference| *difference);
-    (report.from, report.unchecked) = (findings.from, findings.unchecked);
-    report.unlinked = findings.unlinked;
-    report.doubt = findings.doubt;
-    report.claims = findings.into_claims();
+    let seals = std::mem::take(&mut findings.seals);
+    findings.conclude(has_trusted_line, &mut report);
     if let Some(discarded) = discarded {
         report.discard(discarded);
     }
 
     let holds = report.is_ok();
+    if let Some(note) = checked.as_ref().filter(|_| holds) {
+        report.records =
+            history.files_after(&report, note, report.unchecked, seals, options.earlier);
+    }
     if holds && let Some(state) = ledger.as_ref().map(Ledger::state) {
         let summary = &mut report.summary;
         let open = LocalMonth::of(state.clock().next_settlement, summary.utc_offset_minutes);
@@ -218,7 +257,8 @@ fn read_checkpoint(source: &dyn Source, findings: &mut Findings) -> Option<(Note
         .ok()
 }
 
-fn judge_signatures(verdict: &PolicyVerdict, policy: &Policy, findings: &mut Findings) {
+/// Returns whether any of the policy's keys has signed.
+fn judge_signatures(verdict: &PolicyVerdict, policy: &Policy, findings: &mut Findings) -> bool {
     for line in &verdict.bad {
         let name = line.signature.name();
         let reason = reason!("invalid signature from {0}: {1}", name, line.reason);
@@ -245,6 +285,7 @@ fn judge_signatures(verdict: &PolicyVerdict, policy: &Policy, findings: &mut Fin
         );
         findings.fail(Claim::Quorum, None, reason);
     }
+    !verdict.log_signatures.is_empty() || !verdict.cosigned.is_empty()
 }
 
 /// An export is stricter than a signed note: a signature by a key that is in neither the policy nor

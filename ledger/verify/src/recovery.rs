@@ -4,11 +4,14 @@ use crate::claim::{Claim, Finding, Report, Status};
 use crate::reason::reason;
 use crate::start::read_state;
 use crate::summary::Summary;
+use crate::view::ViewEntries;
 use crate::voters::VoterHistory;
 use serde::Serialize;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
-use wattle_formats::export::{self, Entries, Source, is_cut, tile_bytes};
+use wattle_formats::export::{
+    self, Entries, EntriesError, IndexedEntry, Source, is_cut, tile_bytes,
+};
 use wattle_formats::genesis::{Genesis, policy};
 use wattle_formats::hash::Hash;
 use wattle_formats::log::{Checkpoint, Note, Policy, TileHashes, proof};
@@ -64,11 +67,19 @@ impl Recovered {
 }
 
 impl Lineage {
-    /// Scans a full or cut export.
+    /// Scans a full export, a cut or a view.
     ///
     /// # Errors
     /// A description of what cannot be read.
     pub fn read(source: &dyn Source) -> Result<Lineage, Box<dyn std::error::Error>> {
+        if let Some(mut entries) = ViewEntries::open(source)? {
+            let Some(Entry::Genesis(signed)) = entries.next().transpose()?.map(|first| first.entry)
+            else {
+                return Err(EntriesError::NoGenesis.into());
+            };
+            return Ok(Lineage::found(&Genesis::parse(&signed)?).after(entries)?);
+        }
+
         let opening = if is_cut(source)? {
             read_state(source).map_err(|reason| reason.to_string())?
         } else {
@@ -87,11 +98,18 @@ impl Lineage {
         };
         lineage.voters.skip_to(&opening);
 
-        for entry in Entries::open_partial(source)?.starting_at(opening.size()) {
+        Ok(lineage.after(Entries::open_partial(source)?.starting_at(opening.size()))?)
+    }
+
+    fn after(
+        mut self,
+        entries: impl Iterator<Item = Result<IndexedEntry, EntriesError>>,
+    ) -> Result<Lineage, EntriesError> {
+        for entry in entries {
             let entry = entry?;
-            lineage.take(entry.index, &entry.entry);
+            self.take(entry.index, &entry.entry);
         }
-        Ok(lineage)
+        Ok(self)
     }
 
     /// A new park's, whose founding nodes all vote.
@@ -188,19 +206,25 @@ impl Lineage {
 pub fn discards(source: &dyn Source, note: &Note) -> Option<Discarded> {
     let seen = Checkpoint::parse(note.text()).ok()?;
     let (own, lineage) = diverging(source, &seen)?;
-    let shares_signer = own.signatures().iter().any(|line| {
-        note.signatures()
-            .iter()
-            .any(|other| (other.name(), other.key_id()) == (line.name(), line.key_id()))
-    });
     let newest = lineage.signers(note).max().unwrap_or(0);
     let restore = *lineage
         .restores
         .iter()
         .find(|restore| restore.size > newest)?;
-    (!shares_signer && restore.size < seen.size()).then_some(Discarded {
+    (!shares_signer(&own, note) && restore.size < seen.size()).then_some(Discarded {
         restore,
         seen: seen.size(),
+    })
+}
+
+/// Whether one of the park's nodes has signed both checkpoints. A witness may follow a restore.
+pub(crate) fn shares_signer(one: &Note, other: &Note) -> bool {
+    let origin = one.text().lines().next().unwrap_or_default();
+    let mut lines = one.signatures().iter();
+    lines.any(|line| {
+        let mut others = other.signatures().iter();
+        line.name().starts_with(origin)
+            && others.any(|other| (other.name(), other.key_id()) == (line.name(), line.key_id()))
     })
 }
 
@@ -272,5 +296,6 @@ impl Report {
             message,
         });
         self.discarded = Some(discarded);
+        self.records.clear();
     }
 }

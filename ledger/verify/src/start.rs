@@ -66,6 +66,14 @@ pub(super) struct PriorResults<'a> {
 /// A failed check and its reason.
 type Fault = (Claim, Reason);
 
+/// Whether an older tree is a prefix of an export's.
+pub(crate) enum Prefix {
+    Proven,
+    Contradicted(Reason),
+    /// The export's hash tiles are missing or wrong.
+    Unproven(Fault),
+}
+
 /// Chooses the starting point, and records authentication failures and skipped entries.
 pub(super) fn find(
     source: &dyn Source,
@@ -111,7 +119,13 @@ pub(super) fn find(
             .into_iter()
             .chain(known.earlier.map(|kept| (kept, 0)))
         {
-            continues(source, checkpoint, first, earlier, unchecked, findings)?;
+            match continues(source, checkpoint, first, earlier, unchecked, findings) {
+                // Only a replay shows whether voters that the policy lacks are the park's own.
+                Err((Claim::History, reason)) if findings.has_failed() && is_whole => {
+                    findings.fail(Claim::History, None, reason);
+                }
+                linked => linked?,
+            }
         }
         Ok(start)
     });
@@ -140,7 +154,11 @@ fn cut(
     }
 
     let root = ledger.root();
-    check_prefix(source, size, &root, checkpoint).map_err(|(_, fault)| fault)?;
+    match prefix(source, size, &root, checkpoint) {
+        Prefix::Proven => {}
+        Prefix::Contradicted(reason) => return Err((Claim::BytesToRoot, reason)),
+        Prefix::Unproven(fault) => return Err(fault),
+    }
 
     let proof = read_proof(source).map_err(form)?;
     let leaf = leaf_hash(&proof.seal);
@@ -195,6 +213,7 @@ fn resumed(
 
     let origin = ledger.genesis().origin();
     if origin != checkpoint.origin() {
+        findings.is_mismatched = true;
         let reason = reason!(
             "the previous verification was of a different ledger, {0}",
             origin
@@ -202,16 +221,16 @@ fn resumed(
         return Err(history(reason));
     }
 
-    match check_prefix(source, size, &root, checkpoint) {
-        Ok(()) => {}
-        Err((true, (_, reason))) => {
+    match prefix(source, size, &root, checkpoint) {
+        Prefix::Proven => {}
+        Prefix::Contradicted(reason) => {
             let reason = reason!(
                 "{0}: the ledger has been rewritten; keep both exports as evidence",
                 reason
             );
             return Err(history(reason));
         }
-        Err((false, fault)) => return Err(fault),
+        Prefix::Unproven(fault) => return Err(fault),
     }
 
     if unchecked == 0 {
@@ -245,6 +264,7 @@ fn continues(
 ) -> Result<(), Fault> {
     let history = |reason: Reason| Err((Claim::History, reason));
     if earlier.origin() != checkpoint.origin() {
+        findings.is_mismatched = true;
         return history(reason!(
             "the earlier checkpoint belongs to {0}",
             earlier.origin()
@@ -273,10 +293,10 @@ fn continues(
         return Ok(());
     }
 
-    match check_prefix(source, size, earlier.root(), checkpoint) {
-        Ok(()) => {}
-        Err((true, (_, reason))) => return history(reason),
-        Err((false, fault)) => return Err(fault),
+    match prefix(source, size, earlier.root(), checkpoint) {
+        Prefix::Proven => {}
+        Prefix::Contradicted(reason) => return history(reason),
+        Prefix::Unproven(fault) => return Err(fault),
     }
 
     if findings.unlinked.is_some() || size < findings.unchecked {
@@ -294,22 +314,18 @@ fn continues(
 }
 
 /// Checks that a tree is a prefix of the checkpoint's, using the export's hash tiles, which the
-/// checkpoint's root authenticates. The error's flag is true if the older tree is at fault, and
-/// false if the tiles are.
-fn check_prefix(
+/// checkpoint's root authenticates.
+pub(crate) fn prefix(
     source: &dyn Source,
     size: u64,
     root: &Hash,
     checkpoint: &Checkpoint,
-) -> Result<(), (bool, Fault)> {
-    let of_tiles = |reason: Reason| (false, (Claim::Form, reason));
+) -> Prefix {
     let mut hashes = tile_hashes(source, checkpoint.size());
     let path = match prove_consistency(&mut hashes, size, checkpoint.size()) {
         Ok(path) => path,
-        Err(ProveError::Request(error)) => {
-            return Err((true, (Claim::BytesToRoot, error.to_string().into())));
-        }
-        Err(error) => return Err(of_tiles(reason_of(&error).into())),
+        Err(ProveError::Request(error)) => return Prefix::Contradicted(error.to_string().into()),
+        Err(error) => return Prefix::Unproven((Claim::Form, reason_of(&error).into())),
     };
 
     let new = checkpoint.size();
@@ -321,18 +337,18 @@ fn check_prefix(
     };
 
     match verify_consistency(size, root, new, new_root, &path) {
-        Ok(()) => Ok(()),
+        Ok(()) => Prefix::Proven,
         Err(error) if matches!(error, ProofError::OldRoot) || are_tiles_sound() => {
             let reason = reason!(
                 "the ledger's first {0} entries do not match root {1}",
                 size,
                 root
             );
-            Err((true, (Claim::BytesToRoot, reason)))
+            Prefix::Contradicted(reason)
         }
         Err(_) => {
             let reason = "the hash tiles do not match the checkpoint's root".into();
-            Err((false, (Claim::Tiles, reason)))
+            Prefix::Unproven((Claim::Tiles, reason))
         }
     }
 }

@@ -19,11 +19,12 @@ pub use parts::ViewEntries;
 use crate::authors::Authors;
 use crate::claim::{Claim, Findings, Report, Status};
 use crate::parallel::{self, Checker};
+use crate::previous::{Subject, VerifiedHistory};
 use crate::reason::{Reason, reason};
 use crate::recovery::Lineage;
 use crate::replay::Leaf;
 use crate::summary::Summary;
-use crate::voters::{SealDoubt, seal};
+use crate::voters::{Obstacle, SealDoubt, SignedCheckpoint, pin, seal};
 use crate::{is_covered, judge_signatures, judge_unknown_lines, read_checkpoint};
 use hashes::Hashes;
 use own::OwnChecks;
@@ -126,7 +127,19 @@ pub fn verify_view(
     policy: &Policy,
     progress: &mut dyn FnMut(Progress),
 ) -> ViewReport {
-    let mut findings = Findings::default();
+    verify_view_after(&VerifiedHistory::default(), source, policy, progress)
+}
+
+/// Like [`verify_view`], and compares it with what this computer has verified of the park.
+pub fn verify_view_after(
+    history: &VerifiedHistory,
+    source: &dyn Source,
+    policy: &Policy,
+    progress: &mut dyn FnMut(Progress),
+) -> ViewReport {
+    let mut findings = Findings::reading(history.seals_to_read());
+    let mut has_trusted_line = false;
+    let mut checked = None;
     findings.stop(
         &UNVERIFIABLE_CLAIMS,
         "a participant view excludes other participants' entries",
@@ -166,7 +179,7 @@ pub fn verify_view(
             let verdict = policy.evaluate(&note);
             let founders = lineage.as_ref().map(|lineage| lineage.genesis().policy());
             let voters = lineage.as_ref().and_then(Lineage::policy);
-            judge_signatures(&verdict, policy, &mut findings);
+            has_trusted_line = judge_signatures(&verdict, policy, &mut findings);
             if let Some(voters) = &voters {
                 seal::judge(&note, voters, policy, &verdict, &mut findings);
             }
@@ -176,6 +189,18 @@ pub fn verify_view(
                 judge_unknown_lines(&verdict, &own, &mut findings);
             }
             list_uncovered(source, checkpoint.size(), header, &mut findings);
+
+            if lineage.is_some() && !findings.has_failed() {
+                let signed = SignedCheckpoint {
+                    source,
+                    note: &note,
+                    checkpoint: &checkpoint,
+                    policy,
+                    verdict: &verdict,
+                };
+                judge_history(history, &signed, &mut findings, &mut view.report);
+            }
+            checked = Some(note);
             view.report.origin = Some(checkpoint.origin().to_owned());
             view.report.size = checkpoint.size();
             view.report.root = Some(*checkpoint.root());
@@ -184,10 +209,38 @@ pub fn verify_view(
         _ => findings.stop(&Claim::ALL, "the checkpoint or view header is missing"),
     }
 
-    view.report.not_covered = std::mem::take(&mut findings.not_covered);
-    view.report.doubt = findings.doubt;
-    view.report.claims = findings.into_claims();
+    let seals = std::mem::take(&mut findings.seals);
+    findings.conclude(has_trusted_line, &mut view.report);
+    if let Some(note) = checked.filter(|_| view.holds()) {
+        // A view replays none of its entries.
+        let unchecked = view.report.size;
+        view.report.records = history.files_after(&view.report, &note, unchecked, seals, None);
+    }
     view
+}
+
+/// Holds the view against the policy's pin, and against earlier verifications.
+fn judge_history(
+    history: &VerifiedHistory,
+    signed: &SignedCheckpoint<'_>,
+    findings: &mut Findings,
+    report: &mut Report,
+) {
+    let obstacle = pin::obstacle(signed, &report.summary.recovered);
+    if let (Some(Obstacle::RolledBack(size)), None) = (obstacle, findings.doubt) {
+        pin::fail(size, findings);
+    }
+
+    let subject = Subject {
+        signed,
+        recovery: &report.summary.recovery,
+        first: 0,
+    };
+    let (previous, is_proven) = history.judge(&subject, findings);
+    if let Some(Obstacle::Older(size)) = obstacle.filter(|_| !is_proven) {
+        pin::leave_open(size, findings);
+    }
+    report.previous = previous;
 }
 
 type Input<'a> = (&'a dyn Source, &'a Checkpoint, Header);
@@ -335,6 +388,7 @@ impl Pass<'_, '_> {
         let mut hashes = Hashes::new(source, checkpoint.size());
 
         loop {
+            let mut tree = hashes.tree().clone();
             let (first, tile) = match hashes.next(self.findings) {
                 Ok(Some(tile)) => tile,
                 Ok(None) => break,
@@ -354,7 +408,13 @@ impl Pass<'_, '_> {
                     let reason = "the entry does not match its recorded hash";
                     self.findings.fail(Claim::BytesToRoot, Some(index), reason);
                 }
-                self.leaf(index, bytes);
+                if self.leaf(index, bytes) {
+                    self.findings.seals.push(index + 1, || {
+                        let done = (tree.size() - first) as usize;
+                        tile[done..=place].iter().for_each(|hash| tree.push(*hash));
+                        tree.root()
+                    });
+                }
             }
             progress(Progress {
                 done: hashes.done(),
@@ -370,8 +430,10 @@ impl Pass<'_, '_> {
         }
     }
 
-    fn leaf(&mut self, index: u64, bytes: Vec<u8>) {
+    /// Returns whether a checkpoint can end with this leaf.
+    fn leaf(&mut self, index: u64, bytes: Vec<u8>) -> bool {
         let entry = Entry::decode(&bytes).expect("every leaf was decoded before");
+        let is_seal = matches!(entry, Entry::Genesis(_) | Entry::Seal { .. });
         if !self.holders.audience(&entry).permits(self.participant) {
             let reason = reason!(
                 "the entry does not concern participant {0}",
@@ -394,6 +456,7 @@ impl Pass<'_, '_> {
             self.checker.push(job);
         }
         self.summary.leaf(&Leaf::new(index, bytes, entry));
+        is_seal
     }
 
     /// Tracks the participant's own keys. Other keys may have sequence gaps in a view.

@@ -4,6 +4,7 @@
 //! own (`seal`). Trust moves to later voters only on request, by the rule of [`Succession`].
 
 mod history;
+pub(crate) mod pin;
 pub(crate) mod seal;
 mod succession;
 
@@ -13,19 +14,18 @@ pub use succession::{Obstacle, PinnedEntries, Succession};
 
 use serde::Serialize;
 use std::fmt::Write as _;
-use wattle_formats::export::{CHECKPOINT_BYTES_MAX, Source, tile_bytes};
+use wattle_formats::export::{CHECKPOINT_BYTES_MAX, Source};
 use wattle_formats::genesis;
 use wattle_formats::hash::Hash;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::note::{Note, VerifierKey};
 use wattle_formats::log::policy::{PARK_GROUP, Policy, PolicyError, PolicyVerdict};
-use wattle_formats::log::proof;
-use wattle_formats::log::tiles::TileHashes;
 use wattle_formats::nodes::{MemberChange, seal_quorum};
 use wattle_formats::registration::NodeId;
 
 use crate::claim::{Claim, Findings, Report, Status};
 use crate::reason::{Reason, reason};
+use crate::start::{Prefix, prefix};
 use crate::walk::PassResult;
 
 /// The maximum number of membership steps to list. Earlier ones are only counted.
@@ -227,14 +227,7 @@ impl SignedCheckpoint<'_> {
         let found = Succession::of(self.policy, self.note, ledger, history, vouched, pinned);
 
         match (&found, voters) {
-            (Ok(_), None) => return Err(Obstacle::Unchanged),
-            (Err(Obstacle::RolledBack(size)), _) => {
-                let reason = reason!(
-                    "the export lacks the checkpoint of {0} entries that the trust policy pins",
-                    size
-                );
-                findings.fail(Claim::History, None, reason);
-            }
+            (Err(Obstacle::RolledBack(size)), _) => pin::fail(*size, findings),
             (_, Some(voters)) => findings.add(Claim::Quorum, change_note(voters)),
             _ => {}
         }
@@ -265,12 +258,7 @@ fn change_note(voters: &VoterReport) -> Reason {
 /// Whether the checkpoint's tree starts with this one. Only a proof shows that, because a partial
 /// verification does not check every tile.
 fn is_prefix(source: &dyn Source, checkpoint: &Checkpoint, size: u64, root: &Hash) -> bool {
-    let mut hashes = TileHashes::new(checkpoint.size(), |path| {
-        tile_bytes(source, *path).map(|(_, bytes)| bytes)
-    });
-    proof::prove_consistency(&mut hashes, size, checkpoint.size()).is_ok_and(|path| {
-        proof::verify_consistency(size, root, checkpoint.size(), checkpoint.root(), &path).is_ok()
-    })
+    matches!(prefix(source, size, root, checkpoint), Prefix::Proven)
 }
 
 /// The size of the latest older checkpoint of this log that the policy accepts.

@@ -348,6 +348,9 @@ impl Pass<'_, '_, '_> {
 
         let leaf = Leaf::new(index, bytes, entry);
         self.builder.push_hashed(&leaf.raw);
+        if matches!(leaf.entry, Entry::Genesis(_) | Entry::Seal { .. }) {
+            self.findings.seals.push(index + 1, || self.builder.root());
+        }
         match &mut self.readers {
             None => match found(&leaf, self.checkpoint) {
                 Ok(founded) => self.readers = Some(founded.of_month(self.month)),

@@ -3,6 +3,7 @@
 //! Only a testnet holds all keys in one place. The seed is random for each run, or fixed to make a
 //! recording reproducible.
 
+use std::fmt::Debug;
 use std::fs;
 use std::path::Path;
 
@@ -64,6 +65,14 @@ impl Keyring {
             seed,
             tenants: Vec::new(),
         }
+    }
+
+    /// Public keys for a reproducible recording of these inputs. Other inputs, or another version,
+    /// give another park, because a verifier rejects two histories of one park.
+    #[must_use]
+    pub(crate) fn of_sample(inputs: &dyn Debug) -> Self {
+        let text = format!("{} {inputs:?}", env!("CARGO_PKG_VERSION"));
+        Self::from_seed(sha256(&[text.as_bytes()]).0)
     }
 
     /// Assigns the tenants' keys in ascending order. Auctions break rounding ties by public key,

@@ -106,7 +106,9 @@ pub(crate) fn run(
 ) -> anyhow::Result<ChaosFigures> {
     let profile = traffic::profile(settings.duration)?;
     let prices = ParkPrices::bundled();
-    let keyring = Keyring::from_seed([0; 32]).with_sorted_tenants(profile.participants.len());
+    // No two runs have the same history, so each is another park to a verifier.
+    let run = std::time::SystemTime::now();
+    let keyring = Keyring::of_sample(&run).with_sorted_tenants(profile.participants.len());
     let script = Script::new(&profile, &prices, &keyring);
     let last = folder.join(format!("node-{}", settings.nodes));
     let disk = SmallDisk::mount(NodeId(settings.nodes), &last);

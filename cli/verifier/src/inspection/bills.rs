@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::registration::ParticipantId;
 use wattle_reports::offline::LoggedAccounts;
+use wattle_verdict::previous;
 use wattle_verify::view::any_entries;
 use wattle_words::document::{Document, Report as _};
 use wattle_words::text::one_line;
@@ -32,6 +33,11 @@ impl Inspection {
             p.verdict.good role="status" {
                 (tr!("Your entries are in the signed ledger, and unaltered."))
             }
+            @let report = self.view.as_ref().map(|view| &view.report);
+            @if let Some(notice) = report.and_then(previous::notice) {
+                p { (notice) }
+            }
+            @if !self.is_saved { p { (previous::unsaved()) } }
             p.soft { (message!("viewer.is-view")) }
             (list)
         })
@@ -80,6 +86,14 @@ impl Inspection {
         let size = match (&self.view, self.result()) {
             (Some(view), _) if view.holds() => view.report.size,
             (None, Ok(report)) if report.is_ok() => report.size,
+            (Some(view), _) if let Some(objection) = previous::objection(&view.report) => {
+                return Err(objection);
+            }
+            (Some(view), _) if view.report.unlinked.is_some() => {
+                return Err(tr!(
+                    "No verdict: this view is older than your trust policy. Request a newer one."
+                ));
+            }
             (Some(view), _) if view.needs_other_policy() => {
                 return Err(tr!(
                     "No verdict: your trust policy names other nodes than those that signed this \

@@ -6,9 +6,10 @@ use wattle_formats::export::{Progress, Source};
 use wattle_formats::log::policy::Policy;
 use wattle_verdict::dropped::DroppedEntry;
 use wattle_verdict::earlier::{Continuity, EarlierCopy};
-use wattle_verdict::succession;
+use wattle_verdict::{previous, succession};
 use wattle_verify::claim::Report;
-use wattle_verify::{Options, Verified, verify_with};
+use wattle_verify::previous::{Relation, VerifiedHistory};
+use wattle_verify::{Context, Options, Verified, verify_in};
 use wattle_words::language::translated;
 
 use super::Inspection;
@@ -18,6 +19,7 @@ pub(super) fn verify_after(
     source: &dyn Source,
     policy: &Policy,
     earlier: Option<&EarlierCopy>,
+    history: VerifiedHistory,
     dropped: &mut Vec<DroppedEntry>,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Verified, String> {
@@ -30,7 +32,11 @@ pub(super) fn verify_after(
         earlier: continuity.checkpoint.as_ref(),
         ..Options::default()
     };
-    let mut verified = verify_with(source, policy, options, progress);
+    let context = Context {
+        history,
+        ..Context::default()
+    };
+    let mut verified = verify_in(context, source, policy, options, progress);
 
     if let Some((copy, discarded)) = earlier.zip(continuity.discarded) {
         verified.report.discard(discarded);
@@ -65,6 +71,13 @@ impl Inspection {
             } });
         }
 
+        let relation = report.previous.as_ref().map(|previous| previous.relation);
+        if matches!(relation, Some(Relation::Damaged | Relation::Untrusted)) {
+            return Some(html! { p {
+                (tr!("Clear this page's stored data in your browser, and verify your newest kept export first."))
+            } });
+        }
+
         let offer = succession::offer(report)?;
         let name = succession::next_name(&self.names[1], report);
         Some(html! { form.card id="succession" data-name=(name) {
@@ -72,6 +85,7 @@ impl Inspection {
             ul { @for change in succession::changes(offer) { li { (change) } } }
             @if let Some(restore) = offer.restores.last() {
                 p { b { (succession::loss(offer)) } }
+                @if let Some(loss) = previous::loss(report) { p { b { (loss) } } }
                 p { (tr!("To list what it discarded, add your earlier export above, and verify again.")) }
                 p { (tr!("Confirm this ID with the operator:")) " " code { (restore.id) } }
                 label for="restore" { (tr!("To accept the restore, type its ID")) }

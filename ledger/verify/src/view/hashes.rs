@@ -36,6 +36,11 @@ impl<'a> Hashes<'a> {
         self.tree.size()
     }
 
+    /// The tree of those hashes.
+    pub(super) fn tree(&self) -> &Tree {
+        &self.tree
+    }
+
     /// Reads the next level-0 tile, and returns the index of its first leaf and its hashes. Returns
     /// `None` after the last tile.
     pub(super) fn next(

@@ -45,8 +45,6 @@ pub enum PinnedEntries {
 pub enum Obstacle {
     /// A check other than those of the policy's signatures did not pass.
     Unverified,
-    /// The ledger has never had other voters.
-    Unchanged,
     /// The policy belongs to another ledger.
     OtherLedger,
     /// The last voters have not sealed the checkpoint.

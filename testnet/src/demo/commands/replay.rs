@@ -21,9 +21,6 @@ use crate::harness::command::{Failure, check_out, usage};
 /// The most flags of one kind to print, because a large park can have thousands.
 const FLAGS_SHOWN_MAX: usize = 10;
 
-/// A fixed, public key seed, so that recordings are reproducible.
-const RECORDING_SEED: [u8; 32] = [0; 32];
-
 pub(crate) fn run(args: &ReplayArgs) -> Result<(), Failure> {
     let mut output = io::stdout().lock();
     let profile = load(&args.profile, &mut output)?;
@@ -43,8 +40,8 @@ pub(crate) fn run(args: &ReplayArgs) -> Result<(), Failure> {
     let report = replay(&profile, &prices).context("the replay failed")?;
     writeln!(output, "{}", report.render(&profile))?;
     if let Some(out) = &args.out {
-        let keyring =
-            Keyring::from_seed(RECORDING_SEED).with_sorted_tenants(profile.participants.len());
+        let keyring = Keyring::of_sample(&(&profile, &prices))
+            .with_sorted_tenants(profile.participants.len());
         record(&profile, &prices, &keyring, ItemsPerEvent::default(), out)
             .context("the recording failed")?;
         let out = out.display();

@@ -10,7 +10,6 @@ use std::path::PathBuf;
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::Action;
-use wattle_formats::hash::sha256;
 use wattle_formats::log::TileBuilder;
 use wattle_formats::registration::RuleSet;
 use wattle_market::interval::DeliveryInterval;
@@ -131,7 +130,7 @@ impl Park {
         profile: &ParkProfile,
         calendar: &Calendar,
     ) -> anyhow::Result<()> {
-        let keyring = Keyring::from_seed(sha256(&[self.id.as_bytes()]).0);
+        let keyring = Keyring::of_sample(&(&self.id, self.case, profile));
         let prices = ParkPrices::bundled();
         let script = Script::new(profile, &prices, &keyring).with_lists(LISTS);
         let export = self.directory.join(copy);
