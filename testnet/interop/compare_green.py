@@ -103,6 +103,7 @@ def main():
     for park in args.park:
         export, policy = os.path.join(park, "export"), os.path.join(park, "policy")
         command = (args.wattle, "carbon", "green", "--json", "--export", export, "--policy", policy)
+        command += ("--data-dir", os.path.join(park, "computer"))
         theirs = json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout)["points"]
         names = ("used", "green", "green_not_measured")
         theirs = {int(point): [row[name] for name in names] for point, row in theirs.items()}

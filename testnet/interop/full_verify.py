@@ -34,7 +34,7 @@ def main():
             entry = "" if claim["entry"] is None else "entry %d: " % claim["entry"]
             print("%-11s %-18s %s%s" % (claim["status"], claim["claim"], entry, claim["reason"]))
     found = {claim["status"] for claim in claims if claim["claim"] != "history"}
-    is_signed = all(claim["status"] == "ok" for claim in claims if claim["claim"] in ("log signatures", "quorum"))
+    is_signed = all(claim["status"] == "ok" for claim in claims if claim["claim"] in ("log signatures", "quorum", "pin"))
     return 5 if "FAILED" in found or not is_signed else 0 if found == {"ok"} else 3
 
 

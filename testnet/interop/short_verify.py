@@ -52,6 +52,8 @@ for n in range((size + 255) // 256):
         start, at = at + 2, at + 2 + int.from_bytes(bundle[at : at + 2], "big")
         hashes.append(need(at <= len(bundle) and sha(b"\0", bundle[start:at]), "file %d of the entries is cut" % n))
 need(len(hashes) == size and fold(hashes) == base64.b64decode(root), "the entries do not give the signed root")
+for pin in [r[2:] for r in rules if r[:2] == ["#", "verified"]]:  # What you verified before is still there.
+    need(int(pin[0]) <= size and fold(hashes[: int(pin[0])]).hex() == pin[1], "the entries lack the checkpoint that the policy pins")
 while hashes:
     for n in range((len(hashes) + 255) // 256):
         tile = b"".join(hashes[n * 256 : n * 256 + 256])

@@ -14,6 +14,7 @@ from wattle_verify import formats as f
 from wattle_verify.authors import check_authors
 from wattle_verify.claims import Report, check_own_quorum, check_signatures
 from wattle_verify.codec import Malformed, decode, decode_start
+from wattle_verify.pin import check_pin
 from wattle_verify.replay import Stop, decode_leaves, read_genesis
 from wattle_verify.view import PART_LIMIT, Owners, divide, is_permitted, read_records
 
@@ -175,6 +176,8 @@ def verify(folder, policy, report):
     heads = [(index, decode_start(f.EVENT_HEAD, fields[0])) for index, (_, fields) in own]
     operations = [fields.operation for kind, fields in entries if kind == f.RECOVERY_LEAF]
     restores = [fields for kind, fields in operations if kind == f.RESTORE]
+    # A restored history has other voters, so the policy's signatures stand for its restores.
+    check_pin(policy, checkpoint.size, list(policy.restores), lambda size: c2sp.tree_hash(hashes[:size]), report)
     events = [(index, head.author, head.sequence) for index, head in heads]
     last = check_keys(events, restores, whole, report.fail)
     return participant, {key: sequence for key, sequence in last.items() if whole(key)}

@@ -19,7 +19,7 @@ WIDTH = 256
 Key = namedtuple("Key", "name id kind public")
 Note = namedtuple("Note", "text signatures")
 Checkpoint = namedtuple("Checkpoint", "origin size root")
-Policy = namedtuple("Policy", "logs witnesses groups quorum")
+Policy = namedtuple("Policy", "logs witnesses groups quorum pin restores", defaults=(None, ()))
 
 
 class Refused(Exception):
@@ -80,12 +80,15 @@ def parse_policy(data):
             policy = _policy_line(policy, words)
     if policy.quorum is None:
         raise Refused("the policy has no quorum")
-    return policy
+    pins = re.findall(r"(?m)^[ \t]*#[ \t]+verified[ \t]+([0-9]+)[ \t]+([0-9a-f]{64})[ \t]*$", text)
+    restores = re.findall(r"(?m)^[ \t]*#[ \t]+restore[ \t]+([0-9a-f]{64})[ \t]*$", text)
+    pin = max(((int(size), bytes.fromhex(root)) for size, root in pins), default=None)
+    return policy._replace(pin=pin, restores=tuple(map(bytes.fromhex, restores)))
 
 
 def _policy_line(policy, words):
     """The policy with a line more."""
-    logs, witnesses, groups, quorum = policy
+    logs, witnesses, groups, quorum = policy[:4]
     defined = {"none", *witnesses, *groups}
     if words[0] == "log" and len(words) in (2, 3):
         logs.append(_policy_key(words[1], b"\1", logs))

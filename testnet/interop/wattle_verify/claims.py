@@ -9,6 +9,7 @@ from .authors import Keys, check_authors
 from .books import check_books
 from .codec import Malformed, decode
 from .ledger import Ledger
+from .pin import check_pin
 from .recovery import listed
 from .replay import Stop, Unknown, decode_leaves, go_on, read_genesis
 from .snapshot import Tiles, grown, is_cut, leads_to_root, read_snapshot, read_start
@@ -62,7 +63,8 @@ class Report:
 
     def rows(self):
         """The claims in order, as JSON wants them."""
-        for claim in CLAIMS:
+        has_pin = "pin" in self.failed or "pin" in self.unknown
+        for claim in CLAIMS + ("pin",) * has_pin:
             entry, reason = self.failed.get(claim, (None, ""))
             status = "FAILED" if claim in self.failed else "ok" if claim in self.checked else "not checked"
             if claim in self.unknown and status != "FAILED":
@@ -105,9 +107,12 @@ def verify(folder, policy):
         entries = entries[: unknown.start]
     _check_signers(note, checkpoint, policy, ledger, report)
     check_books(entries, report.fail)
-    records = _recovery(
-        ledger, 0, lambda size: c2sp.tree_hash(list(map(c2sp.leaf_hash, leaves[:size]))), report
-    )
+
+    def root_at(size):
+        return c2sp.tree_hash(list(map(c2sp.leaf_hash, leaves[:size])))
+
+    records = _recovery(ledger, 0, root_at, report)
+    check_pin(policy, checkpoint.size, _restores(ledger), root_at, report)
     return [*report.rows(), *records]
 
 
@@ -117,6 +122,10 @@ def _recovery(ledger, begin, root_at, report):
         if record.entry >= begin and root_at(record.entry) != record.operation[1].root:
             report.fail("replay", record.entry, "the recovery entry names another root")
     return [listed(record) for record in ledger.recovery_records()]
+
+
+def _restores(ledger: Any) -> list[bytes]:
+    return [record.id for record in ledger.recovery_records(f.RESTORE)]
 
 
 def check_signatures(note, checkpoint, policy, report):
@@ -221,9 +230,13 @@ def _verify_cut(folder, note, checkpoint, policy, report):
         entries = entries[: unknown.start]
     _check_signers(note, checkpoint, policy, ledger, report)
     check_books(entries, report.fail, traded)
-    records = _recovery(
-        ledger, size, lambda end: grown(snapshot.head.edge, size, end, tiles.subtree), report
-    )
+
+    def root_at(end):
+        return grown(snapshot.head.edge, size, end, tiles.subtree)
+
+    records = _recovery(ledger, size, root_at, report)
+    if policy.pin and policy.pin[0] > size:
+        check_pin(policy, checkpoint.size, _restores(ledger), root_at, report)
     return [*report.rows(), history, *records]
 
 
