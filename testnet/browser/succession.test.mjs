@@ -46,6 +46,7 @@ test("the page gives the command's verdicts, and saves the same policies", async
   await page.goto(`file://${file}`);
 
   for (const step of steps) {
+    await page.evaluate(() => localStorage.clear());
     await page.setInputFiles("#zip", at(step.export));
     await page.setInputFiles("#policy", at(step.policy));
     await page.setInputFiles("#earlier", step.earlier ? at(step.earlier) : []);
@@ -66,6 +67,40 @@ test("the page gives the command's verdicts, and saves the same policies", async
     }
   }
   assert.equal(steps.filter((step) => step.saved).length, 5);
+});
+
+test("the page remembers what it has verified, as the command does", async () => {
+  const page = await open();
+  for (const computer of JSON.parse(readFileSync(at("remembered.json"), "utf8"))) {
+    await page.goto(`file://${file}`);
+    await page.evaluate(() => localStorage.clear());
+    for (const step of computer) {
+      await page.reload();
+      await page.setInputFiles("#zip", at(step.export));
+      await page.setInputFiles("#policy", at(step.policy));
+      await page.click("#start");
+
+      const name = JSON.stringify(step);
+      assert.equal(await page.textContent(".answer"), step.answer, name);
+      assert.equal(await page.textContent("#shown .verdict"), step.reason, name);
+    }
+  }
+});
+
+test("a browser without storage gives the verdict, and says that it saved nothing", async () => {
+  const page = await open();
+  await page.addInitScript(() => {
+    Storage.prototype.setItem = () => {
+      throw new DOMException("full", "QuotaExceededError");
+    };
+  });
+  await page.goto(`file://${file}`);
+  await page.evaluate(() => localStorage.clear());
+  await page.setInputFiles("#zip", at("early.zip"));
+  await page.setInputFiles("#policy", at("policy"));
+  await page.click("#start");
+  assert.equal(await page.textContent(".answer"), "Ledger intact: yes");
+  assert.match(await page.textContent("#shown"), /could not be saved/);
 });
 
 test("a file that is no earlier export gives no verdict", async () => {

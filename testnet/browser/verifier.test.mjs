@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { check, data, open, PARK, url, WATTLE, wattle } from "./browser.mjs";
@@ -66,6 +66,7 @@ async function verifier(language = "en") {
 }
 
 async function verify(page, directory, trusted = policy) {
+  await page.evaluate(() => localStorage.clear());
   await page.setInputFiles(directory.endsWith(".zip") ? "#zip" : "#export", directory);
   await page.setInputFiles("#policy", trusted);
   await page.click("#start");
@@ -73,9 +74,14 @@ async function verify(page, directory, trusted = policy) {
   return { passed: (await page.locator(".verdict.good").count()) === 1, reason };
 }
 
+/** The flags for a computer that has verified nothing yet. */
+function newComputer() {
+  return ["--data-dir", mkdtempSync(join(data, "computer-"))];
+}
+
 function cli(directory, trusted = policy, language = "en") {
   const words = ["--lang", language, "--json", "verify", directory, "--policy", trusted];
-  const { status, stdout } = spawnSync(WATTLE, words, { encoding: "utf8" });
+  const { status, stdout } = spawnSync(WATTLE, [...words, ...newComputer()], { encoding: "utf8" });
   assert.ok(status === 0 || status === 5, `exit code ${status}`);
   return { passed: status === 0, reason: stdout && JSON.parse(stdout).at(-1).reason };
 }
@@ -151,7 +157,7 @@ test("a regulator downloads the ledger and prints the same monthly reports as th
     const month = await page.inputValue("#month");
     const flags = ["--lang", language, "--policy", policy, "--month", month];
     const run = (...words) =>
-      execFileSync(WATTLE, [...words, ...flags], { encoding: "utf8", stdio: "pipe" });
+      execFileSync(WATTLE, [...words, ...flags, ...newComputer()], { encoding: "utf8", stdio: "pipe" });
     const report = (...words) => run(...words, "--export", file, "--format", "html");
     const signed = join(data, `signed-${language}.html`);
     run("verify", file, "--report", signed);

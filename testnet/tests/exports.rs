@@ -36,6 +36,7 @@ impl ExportFixture {
         let mut command = std::process::Command::new(&self.park.wattle);
         command
             .args(line.split_whitespace())
+            .env("WATTLE_DATA_DIR", self.park.folder.path().join("auditor"))
             .env_remove("WATTLE_URL");
         command.output().unwrap()
     }

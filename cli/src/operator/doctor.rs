@@ -26,8 +26,9 @@ use wattle_words::text::printable;
 
 use crate::shared::client::addresses;
 use crate::shared::client::park;
+use crate::shared::client::restore::missing::{self, Missing};
 use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
-use crate::shared::files::settings::Settings;
+use crate::shared::files::settings::{OUTBOX_FOLDER, Settings};
 use crate::shared::machines::exposed_keys;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
@@ -62,6 +63,8 @@ struct Observations {
     foreign: Vec<PathBuf>,
     /// Signed events without an outcome.
     waiting: usize,
+    /// The events that were lost or damaged, and that are neither entered again nor dismissed.
+    lost: Vec<Problem>,
 }
 
 /// Finds the membership's next steps, which depend on the files of `wattle setup`.
@@ -272,7 +275,36 @@ fn observe(reminders: Reminders, settings: &Settings) -> Result<Observations, Fa
         exposed: (folder.exists() && !system::is_private(folder)).then(|| folder.to_owned()),
         foreign: foreign(folder),
         waiting,
+        lost: lost_events(settings)?,
     })
+}
+
+fn lost_events(settings: &Settings) -> Result<Vec<Problem>, Failure> {
+    let folder = settings.data_dir()?;
+    let mut lines = Missing::read(folder)?.lines()?;
+    if !lines.is_empty()
+        && let Ok(park) = park::Park::open(settings)
+    {
+        lines = missing::current(&park)?;
+    }
+    let missing =
+        (!lines.is_empty()).then(|| Problem::new(missing::text(&lines), missing::remedy()));
+    let mut problems = Vec::from_iter(missing);
+    if !folder.join(OUTBOX_FOLDER).is_dir() {
+        return Ok(problems);
+    }
+
+    let outbox = park::open_outbox(settings)?;
+    for damaged in outbox.damaged()? {
+        let remedy = tr!("afterwards, run: wattle outbox resend --dismiss");
+        problems.push(Problem::new(park::damage_text(&damaged), remedy));
+    }
+    let discarded = outbox.discarded()?.len();
+    if discarded > 0 {
+        let what = tr!("{} discarded event(s) are not restored", discarded);
+        problems.push(Problem::new(what, "wattle outbox resend"));
+    }
+    Ok(problems)
 }
 
 /// The registry with the tenants and their tariffs, unless only it would cause a passphrase prompt.

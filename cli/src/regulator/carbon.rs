@@ -22,7 +22,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let args = match command {
         CarbonCommand::Report(args) => args,
-        CarbonCommand::Green(args) => return green::run(args, output),
+        CarbonCommand::Green(args) => return green::run(args, settings, output),
         CarbonCommand::Own(args) => return own::run(args, settings, output),
         CarbonCommand::Declare(args) => {
             let park = Park::open(settings)?;
@@ -31,7 +31,7 @@ pub(crate) fn run(
     };
     output.check_format(args.format != ReportFormat::Text)?;
     let set = factors(args.factors.as_deref())?;
-    let export = Export::open(&args.export)?;
+    let export = Export::open(&args.export, settings)?;
     let (from, to) = export.settled_period(args.year, args.month)?;
     let (opening, period, basis) = export.open_with_draft((from, to))?;
     let uses = GreenUse::of(&opening, None, period.0, period.1)?;

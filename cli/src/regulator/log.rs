@@ -25,10 +25,10 @@ pub(crate) fn run(
         LogCommand::Verifier { out } => verifier::run(out, output),
         LogCommand::Compare(args) => compare::run(args, settings, output),
         LogCommand::View(args) => view::run(args, settings, output),
-        LogCommand::Tables(args) => tables::run(args, output),
+        LogCommand::Tables(args) => tables::run(args, settings, output),
         LogCommand::Tail(args) => tail::run(args, settings, output),
         LogCommand::Cut(args) => cut::run(args, output),
-        LogCommand::NextPolicy(args) => policy::next(args, output),
+        LogCommand::NextPolicy(args) => policy::next(args, settings, output),
         LogCommand::Policy { genesis, witnesses } => policy::run(genesis, witnesses, output),
     }
 }

@@ -9,6 +9,7 @@ use wattle_verdict::reports::surveillance::MarketReport;
 use crate::shared::arguments::time_argument::{Moment, Month};
 use crate::shared::exports::export::{Export, ExportArgs};
 use crate::shared::exports::verified::progress;
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::{Output, PageFormat};
 
@@ -35,9 +36,13 @@ pub(crate) struct SurveillanceArgs {
     pub(crate) format: PageFormat,
 }
 
-pub(crate) fn run(args: &SurveillanceArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(crate) fn run(
+    args: &SurveillanceArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     output.check_format(args.format != PageFormat::Text)?;
-    let export = Export::open(&args.export)?;
+    let export = Export::open(&args.export, settings)?;
     let mut period = export.period(args.month, [args.from, args.to])?;
     let from = export.start(period.from, export.complete_from.orders)?;
     period.from = Some(from);

@@ -16,6 +16,7 @@ use wattle_words::{amount, shown};
 use crate::shared::arguments::time_argument::{Moment, Month};
 use crate::shared::exports::export::{Export, ExportArgs, nothing_settled};
 use crate::shared::exports::verified::progress;
+use crate::shared::files::settings::Settings;
 use crate::shared::files::{published, tariff_file};
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::{Output, PageFormat};
@@ -93,7 +94,11 @@ struct WhatIfReport<'a> {
     answer: &'a WhatIf,
 }
 
-pub(crate) fn run(args: &WhatIfArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(crate) fn run(
+    args: &WhatIfArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     output.check_format(args.format != PageFormat::Text)?;
     let retail = match (
         &args.retail_flat,
@@ -116,7 +121,7 @@ pub(crate) fn run(args: &WhatIfArgs, output: &mut Output<'_>) -> Result<(), Fail
         no_pool: args.no_pool,
         no_forward: args.no_forward,
     };
-    let export = Export::open(&args.export)?;
+    let export = Export::open(&args.export, settings)?;
     let period = export.period(args.month, [args.from, args.to])?;
     let answer = what_if(
         &export.directory,

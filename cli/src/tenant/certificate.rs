@@ -34,8 +34,10 @@ pub(crate) fn run(
             let record = client.certificate(participant, *certificate)?;
             return output.print(&record, |writer| write_record(writer, &park, &record));
         }
-        CertificateCommand::Match(args) => return reports::run_match_report(args, output),
-        CertificateCommand::Deliveries(args) => return reports::deliveries(args, output),
+        CertificateCommand::Match(args) => {
+            return reports::run_match_report(args, settings, output);
+        }
+        CertificateCommand::Deliveries(args) => return reports::deliveries(args, settings, output),
         CertificateCommand::Transfer {
             certificate,
             to,

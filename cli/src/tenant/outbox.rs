@@ -13,7 +13,7 @@ use wattle_words::table::Table;
 
 use crate::shared::changes::failed_orders;
 use crate::shared::client::park::{self, Park};
-use crate::shared::client::restore::replay;
+use crate::shared::client::restore::{missing, replay};
 use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
@@ -31,7 +31,7 @@ pub(crate) enum OutboxCommand {
     /// After a restore, this also signs the discarded events again in their original order, and
     /// lists those that it cannot restore.
     Resend {
-        /// Afterwards, stop listing the discarded events that cannot be restored
+        /// Afterwards, stop listing the events that are lost or damaged, and cannot be restored
         #[arg(long)]
         dismiss: bool,
     },
@@ -115,6 +115,27 @@ fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     })
 }
 
+/// The park would keep an event waiting for ever if one before it is lost. Only this needs a key.
+fn fill_gap(event: &SignedEvent, park: &Park<'_>) -> Result<(), Failure> {
+    let body = event.body();
+    let status = park.client.key(&body.author);
+    if !status.is_ok_and(|status| status.revoked.is_none() && status.next_sequence < body.sequence)
+    {
+        return Ok(());
+    }
+
+    let mut keys = replay::keys(park)?.into_iter();
+    let key = keys
+        .find(|key| key.public() == body.author)
+        .ok_or_else(|| {
+            Failure::usage(
+                tr!("an earlier submission of key {} is missing", body.author),
+                tr!("add --key FILE, and its passphrase if it has one"),
+            )
+        })?;
+    park.fill_gap(&key)
+}
+
 /// Resends the pending events by key and sequence number. The first failure sets the exit code.
 fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     let park = Park::open(settings)?;
@@ -127,7 +148,7 @@ fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result
         let key = event.body().author;
         let result = match stuck {
             Some(stuck) if stuck == key => None,
-            _ => Some(park.send(&event)),
+            _ => Some(fill_gap(&event, &park).and_then(|()| park.send(&event))),
         };
         let (outcome, error) = match result {
             None => (
@@ -152,6 +173,8 @@ fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result
             error,
         });
     }
+    first_failure = first_failure.or(missing::check(&park, dismiss).err());
+
     let mut table = Table::new(&[
         &tr!("action"),
         &tr!(">sequence"),

@@ -153,6 +153,7 @@ fn export_cut_by_month_ends_at_the_month_close_checkpoint() {
     let words = ["--after", "600", "--out", text(&none)];
     desk.run("log cut", "export", &words)
         .assert_error_snapshot(5);
+    fs::remove_dir_all(desk.path("unused")).unwrap();
     let left: Vec<_> = fs::read_dir(desk.folder.path()).unwrap().collect();
     assert_eq!(left.len(), 4, "{left:?}");
 }

@@ -42,6 +42,11 @@ impl Fixture {
         LOG.write(&LOG.leaves[..size], &self.path(name));
     }
 
+    /// Lets another history of the same park be verified, as on another computer.
+    fn forget(&self) {
+        let _ = fs::remove_dir_all(self.path("verified"));
+    }
+
     fn run(&self, line: &str) -> CommandOutput {
         let mut command = command(self.0.path());
         command.current_dir(self.0.path()).args(line.split(' '));
@@ -339,6 +344,7 @@ fn green_report_of_a_partial_export_needs_previously_verified_battery_contents()
 fn a_compliance_check_passes_only_on_measured_data() {
     let desk = Fixture::new();
     let check = |export: &str| {
+        desk.forget();
         desk.run(&format!(
             "carbon green --year 2026 --check --export {export}"
         ))

@@ -57,10 +57,9 @@ fn valid_export_passes_every_verification_check() {
     }
     assert!(ended.stdout.contains(&park.genesis.origin()), "{ended:?}");
     wording::check_with(wording::paragraph_with(&ended.stdout, "note-to-self"), "1");
-    assert!(
-        !park.path("unused").exists(),
-        "verification is offline and keeps nothing"
-    );
+    let kept = fs::read_dir(park.path("unused")).unwrap();
+    let kept = Vec::from_iter(kept.map(|entry| entry.unwrap().file_name()));
+    assert_eq!(kept, ["verified"], "verification is offline");
 
     let claims = verify(&park, &export, &["--json"]).succeeded().json();
     let claims = claims.as_array().unwrap();

@@ -33,7 +33,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     if let CorrectCommand::Check(args) = command {
-        return check::run(args, output);
+        return check::run(args, settings, output);
     }
     let park = Park::open(settings)?;
     let registry = park.registry()?;

@@ -196,7 +196,8 @@ pub(super) fn offline(
 ) -> Result<(), Failure> {
     output.check_format(args.format != ReportFormat::Text)?;
     let directory = verified::open(export, [policy])?;
-    let verified = verified::verify_full_export(&directory, &verified::read_policy(policy)?, None)?;
+    let policy = verified::read_policy(policy)?;
+    let verified = verified::verify_full_export(&directory, &policy, None, Some(settings))?;
     let ledger = verified.ledger.ok_or_else(no_draft)?;
     let state = ledger.state();
     let size = ledger.size();

@@ -330,11 +330,8 @@ fn tariff_note(seen: &Observations) -> Option<String> {
 }
 
 fn outbox(seen: &Observations) -> Vec<Problem> {
-    match seen.waiting {
-        0 => Vec::new(),
-        waiting => vec![problem(
-            tr!("{waiting} submissions are waiting to be sent", waiting),
-            "wattle outbox resend",
-        )],
-    }
+    let waiting = seen.waiting;
+    let what = tr!("{waiting} submissions are waiting to be sent", waiting);
+    let queued = (waiting > 0).then(|| problem(what, "wattle outbox resend"));
+    queued.into_iter().chain(seen.lost.clone()).collect()
 }

@@ -3,8 +3,9 @@
 pub(super) mod directory;
 pub(super) mod service;
 
+use std::collections::BTreeMap;
 use std::io::ErrorKind;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -12,13 +13,18 @@ use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_client::api::{GatewayMeter, NodeAddress};
 use wattle_client::roster::{self, host_and_port};
+use wattle_formats::genesis::Genesis;
+use wattle_formats::hex;
 use wattle_words::text::printable;
 
 use super::args::{NodeInitArgs, NodeJoinArgs};
 use crate::shared::changes::adoption::read_offer;
+use crate::shared::changes::review::warn;
+use crate::shared::client::trust::GENESIS_FILE;
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::machines::enrollment::Receipt;
+use crate::shared::machines::enrollment::retired::RetiredNode;
 use crate::shared::machines::enrollment::{Answer, Application, Channel, transfer};
 use crate::shared::machines::node_config::CONFIG_FILE;
 use crate::shared::terminal::failure::{Exit, Failure};
@@ -26,6 +32,8 @@ use crate::shared::terminal::output::Output;
 use crate::shared::terminal::question;
 
 const PROGRESS_FILE: &str = "join.json";
+/// Marks the directory of an old node, until the office has compared its ledger.
+const UNCOMPARED_FILE: &str = "uncompared";
 /// How long a machine waits for an office that has gone away.
 const RECONNECT_TIMEOUT: Duration = Duration::from_secs(2 * 3_600);
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -224,6 +232,7 @@ impl Machine<'_> {
                     folder::remove(&self.data.join(transfer::NAME))?;
                     transfer::receive(&mut channel, self.data).map_err(lost)?;
                 }
+                self.report_retired(&files, &mut channel)?;
                 (node.id, node.peers) = (progress.application.record.node.id.0, peers);
                 directory::install(&files, node, self.settings)?;
                 self.state_address(&progress.application)?;
@@ -240,6 +249,40 @@ impl Machine<'_> {
             }
         }
         folder::remove(&self.data.join(PROGRESS_FILE)).map(|()| None)
+    }
+
+    /// Has the office compare each ledger that this machine has set aside.
+    fn report_retired(
+        &self,
+        files: &BTreeMap<String, String>,
+        channel: &mut Channel,
+    ) -> Result<(), Failure> {
+        let genesis = files
+            .get(GENESIS_FILE)
+            .and_then(|text| hex::decode(text).ok());
+        let park = genesis.and_then(|bytes| Some(Genesis::parse(&bytes).ok()?.park()));
+        for entry in std::fs::read_dir(self.data)? {
+            let directory = entry?.path();
+            let marker = directory.join(UNCOMPARED_FILE);
+            if !marker.exists() {
+                continue;
+            }
+
+            let retired = park.and_then(|park| RetiredNode::open(&directory, park));
+            let sent = retired.map_or(Ok(()), |retired| retired.send(channel));
+            sent.map_err(|error| {
+                Failure::new(
+                    Exit::Unreachable,
+                    tr!(
+                        "the office has not compared the old node's ledger ({})",
+                        error
+                    ),
+                    tr!("check the office's screen, and repeat this command"),
+                )
+            })?;
+            folder::remove(&marker)?;
+        }
+        Ok(())
     }
 
     /// Offers the address that the office sees. A script takes it, because the machine's own is
@@ -319,16 +362,8 @@ impl Machine<'_> {
             (node.api_listen, "--api-port"),
             (node.p2p_listen, "--p2p-port"),
         ] {
-            if !has_run && let Err(error) = TcpListener::bind(address) {
-                let next = tr!(
-                    "stop the program that uses this port, or choose another with {}",
-                    flag
-                );
-                return Err(Failure::new(
-                    Exit::Failure,
-                    tr!("cannot listen on {0}: {1}", address, error),
-                    next,
-                ));
+            if !has_run {
+                service::listen(address, flag)?;
             }
         }
         let secret = self.args.token.secret.clone();
@@ -358,6 +393,12 @@ impl Machine<'_> {
             ));
         }
         service::stop(self.settings)?;
+        if !service::save_unsealed(self.data) {
+            warn(&tr!(
+                "the old node's last entries cannot be read, so the park may lack some of them"
+            ));
+        }
+        folder::replace(&self.data.join(UNCOMPARED_FILE), b"")?;
         directory::retire(self.settings)
     }
 }

@@ -163,6 +163,7 @@ fn register_by_token(
         roster: addresses::roster(settings)?,
         registration: registration.clone(),
         backup: None,
+        reader: Some(park.private_client(key.clone())),
     };
     office.admit(delivery, &authority)?;
     addresses::announce(

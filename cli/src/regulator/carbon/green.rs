@@ -9,13 +9,18 @@ use wattle_verdict::reports::green::{Green, Origin};
 use super::args::CarbonGreenArgs;
 use crate::shared::exports::export::{Export, factors, nothing_settled};
 use crate::shared::exports::verified::stocks;
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::{Output, ReportFormat};
 
-pub(super) fn run(args: &CarbonGreenArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(super) fn run(
+    args: &CarbonGreenArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     output.check_format(args.format != ReportFormat::Text)?;
     let factors = factors(args.factors.as_deref())?;
-    let export = Export::open(&args.export)?;
+    let export = Export::open(&args.export, settings)?;
     let (opening, period, basis) =
         export.open_with_draft(export.settled_period(args.year, args.month)?)?;
     let resume = args.export.resume.as_deref();

@@ -62,7 +62,7 @@ fn increment(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let mut out = Destination::create(&args.out)?;
-    let report = verified::verify_full_export(source, policy, None)?.report;
+    let report = verified::verify_full_export(source, policy, None, None)?.report;
     let origin = Origin::Files(source);
     let note = origin.checkpoint()?;
     base.check(&note)?;

@@ -7,11 +7,12 @@ use serde::Serialize;
 use tr::tr;
 use wattle_formats::log::note::VerifierKey;
 use wattle_verify::voters::{VoterSet, with_witnesses};
-use wattle_verify::{Options, verify_with};
+use wattle_verify::{Context, Options, verify_in};
 
 use super::args::NextPolicyArgs;
 use crate::shared::client::trust::read_genesis;
-use crate::shared::exports::verified::{self, PolicyFiles, progress, read_policy};
+use crate::shared::exports::verified::{self, PolicyFiles, Records, progress, read_policy};
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 
@@ -44,7 +45,11 @@ pub(crate) fn run(
 }
 
 /// Follows the registrar's signed events from the voters that a policy trusts to the latest ones.
-pub(crate) fn next(args: &NextPolicyArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(crate) fn next(
+    args: &NextPolicyArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     let policy = read_policy(&args.policy)?;
     let trusted = args.resume.iter().chain([&args.policy]);
     let mut source = verified::open_any(&args.folder, trusted)?;
@@ -52,7 +57,14 @@ pub(crate) fn next(args: &NextPolicyArgs, output: &mut Output<'_>) -> Result<(),
         resumed: verified::resume(&mut source, args.resume.as_deref())?,
         ..Options::default()
     };
-    let report = verify_with(&source, &policy, options, &mut progress("verified")).report;
+    let records = Records::of(&source, settings);
+    let context = Context {
+        history: records.read()?,
+        ..Context::default()
+    };
+    let mut progress = progress("verified");
+    let report = verify_in(context, &source, &policy, options, &mut progress).report;
+    records.save_or_warn(&report);
 
     let files = PolicyFiles::new(&args.folder, &args.policy, args.resume.as_deref());
     let accept = |id| files.update(&report, Some(id));

@@ -20,6 +20,7 @@ use super::args::TablesArgs;
 use crate::shared::exports::export;
 use crate::shared::exports::leaves::Leaves;
 use crate::shared::exports::verified::{self, progress, read_policy};
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 use dataset::Dataset;
@@ -41,13 +42,17 @@ struct WrittenTables {
     files: Map<&'static str, PathBuf>,
 }
 
-pub(crate) fn run(args: &TablesArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(crate) fn run(
+    args: &TablesArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     let mut dataset = Dataset::open(args)?;
     let input = &args.leaves;
     let source = verified::open_any(&input.folder, input.policy.iter().chain(&input.resume))?;
     let written = if is_view(&source) {
         super::view::must_not_exist(&args.out)?;
-        let view = Leaves::open(input)?;
+        let view = Leaves::open(input, Some(settings))?;
         let written = write(
             args,
             &dataset,
@@ -59,7 +64,7 @@ pub(crate) fn run(args: &TablesArgs, output: &mut Output<'_>) -> Result<(), Fail
         dataset.commit(None)?;
         written
     } else {
-        from_export(args, source, &mut dataset)?
+        from_export(args, source, &mut dataset, settings)?
     };
     output.print(&written, |writer| {
         writeln!(
@@ -97,6 +102,7 @@ fn from_export(
     args: &TablesArgs,
     mut source: Files,
     dataset: &mut Dataset<'_>,
+    settings: &Settings,
 ) -> Result<WrittenTables, Failure> {
     let resume = args.leaves.resume.as_deref();
     let kept = verified::resume(&mut source, resume)?;
@@ -123,6 +129,7 @@ fn from_export(
             kept,
             resume,
             from,
+            Some(settings),
         )?),
         None => {
             inform!("{}", export::not_verified());

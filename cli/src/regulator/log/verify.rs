@@ -16,9 +16,8 @@ use wattle_verdict::verdict::{Verdict, status_text};
 use wattle_verdict::{brief, page, succession};
 use wattle_verify::claim::{Report, Status};
 use wattle_verify::view::is_view;
-use wattle_verify::voters::VoterReport;
 use wattle_verify::witnessed::{self, IndependentCheckpoint, compare};
-use wattle_verify::{Options, verify_collected};
+use wattle_verify::{Context, Options, verify_in};
 use wattle_words::shown;
 use wattle_words::terminal::{line, paragraph};
 use wattle_words::text::printable;
@@ -27,8 +26,8 @@ use super::args::VerifyArgs;
 use crate::shared::arguments::witness_view::WitnessViewArgs;
 use crate::shared::changes::review;
 use crate::shared::exports::policy::export_policy;
-use crate::shared::exports::verified::PolicyFiles;
 use crate::shared::exports::verified::{self, finding_text, progress, read_policy};
+use crate::shared::exports::verified::{PolicyFiles, Records};
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
@@ -68,7 +67,7 @@ pub(crate) fn run(
         None => Continuity::default(),
     };
     let resumed = verified::resume(&mut source, args.resume.as_deref())?;
-    let months = verified::months::read(args.resume.as_deref(), resumed.as_ref());
+    let collected = verified::months::read(args.resume.as_deref(), resumed.as_ref());
     let options = Options {
         earlier: continuity.checkpoint.as_ref(),
         resumed,
@@ -78,8 +77,14 @@ pub(crate) fn run(
         Some(month) => Some(month.local()?),
         None => None,
     };
+    let records = Records::of(&source, settings);
+    let context = Context {
+        collected,
+        month,
+        history: records.read()?,
+    };
     let mut progress = progress("verified");
-    let mut verified = verify_collected(&source, &policy, options, months, month, &mut progress);
+    let mut verified = verify_in(context, &source, &policy, options, &mut progress);
     let report = &mut verified.report;
     if let Some(discarded) = continuity.discarded {
         report.discard(discarded);
@@ -92,6 +97,7 @@ pub(crate) fn run(
     let told = told::diagnostics(report, &source, &args.folder.display().to_string());
     let mut found = Verdict::of(report, &policy_text, told, crate::version())
         .about(report, month)
+        .saved(report.is_ok() && records.save(report))
         .under(args.limit.apply_to(Default::default()))
         .with_bills(verdict::BillAccess::Command(format!(
             "--export {} --policy {}",
@@ -257,9 +263,7 @@ fn write_view(writer: &mut dyn Write, view: &witnessed::View) -> io::Result<()> 
 
 fn write_details(writer: &mut dyn Write, report: &Report, verdict: &Verdict<'_>) -> io::Result<()> {
     write_claims(writer, report)?;
-    if let Some(voters) = &report.voters {
-        write_voters(writer, voters)?;
-    }
+    write_voters(writer, report)?;
     page::results((report, verdict)).write_text(writer)?;
     write_not_covered(writer, &report.not_covered)?;
     let mut findings = verdict.findings.iter();
@@ -296,7 +300,7 @@ fn write_brief(writer: &mut dyn Write, report: &Report, verdict: &Verdict<'_>) -
         let is_shown = match finding.status {
             Status::Ok => !finding.reason.is_empty(),
             Status::Failed => verdict.findings.is_empty(),
-            _ => !has_failed && report.seal_doubt().is_none(),
+            _ => !has_failed && report.seal_doubt().is_none() && report.unlinked.is_none(),
         };
         if is_shown {
             paragraph(
@@ -305,9 +309,7 @@ fn write_brief(writer: &mut dyn Write, report: &Report, verdict: &Verdict<'_>) -
             )?;
         }
     }
-    if let Some(voters) = &report.voters {
-        write_voters(writer, voters)?;
-    }
+    write_voters(writer, report)?;
     brief::document(report, verdict).write_text(writer)?;
     let mut foreign = report.not_covered.clone();
     foreign.retain(|path| !is_of_the_log(path));
@@ -367,7 +369,11 @@ fn write_claims(writer: &mut dyn Write, report: &Report) -> io::Result<()> {
 }
 
 /// Describes the log's current voters, and how many entries the policy still vouches for.
-fn write_voters(writer: &mut dyn Write, voters: &VoterReport) -> io::Result<()> {
+fn write_voters(writer: &mut dyn Write, report: &Report) -> io::Result<()> {
+    let is_shown = report.is_credible() && !report.is_altered();
+    let Some(voters) = report.voters.as_ref().filter(|_| is_shown) else {
+        return Ok(());
+    };
     let often = match voters.steps {
         0 => tr!("before these entries"),
         steps => tr!("{steps} times", steps),

@@ -47,7 +47,7 @@ pub(crate) fn run(
     let Some((leaves, participant)) = args.leaves.as_ref().zip(args.participant.as_ref()) else {
         return download(args, settings, output);
     };
-    let leaves = Leaves::open(leaves)?;
+    let leaves = Leaves::open(leaves, None)?;
     if let Some(view) = leaves.view {
         return Err(Failure::usage(
             tr!(

@@ -12,7 +12,7 @@ use clap::Args as ClapArgs;
 use tr::tr;
 use wattle_client::api::KeyStatus;
 use wattle_client::api::{EventOutcome, Registry, Status};
-use wattle_client::outbox::OutboxError;
+use wattle_client::outbox::{Damaged, OutboxError};
 use wattle_client::sender::{Progress, SendError, Sent};
 use wattle_client::{Client, ClientError, Credentials, Outbox, Sender, keyfile};
 use wattle_formats::codec;
@@ -446,6 +446,11 @@ impl<'a> Park<'a> {
         self.with_sender(|sender| self.map_send_error(sender.send_waiting(key)))
     }
 
+    /// Lets a key's queued events follow its recorded ones, after one between them was lost.
+    pub(crate) fn fill_gap(&self, key: &SigningKey) -> Result<(), Failure> {
+        self.with_sender(|sender| self.map_send_error(sender.fill_gap(key)))
+    }
+
     /// Lists a key's events that a restore discarded, without sending them.
     pub(crate) fn list_discarded(&self, key: &SigningKey) -> Result<(), Failure> {
         self.with_sender(|sender| self.map_send_error(sender.list_discarded(key)))
@@ -500,6 +505,14 @@ impl<'a> Park<'a> {
             }
             SendError::Outbox(error) => Failure::from(error).with_next(again),
             SendError::Pending { .. } => Failure::of(Exit::NoQuorum, &error, &again),
+            SendError::Lost { .. } => Failure::of(
+                Exit::Failure,
+                &error,
+                tr!(
+                    "have the operator restore the park from its newest copy, and then run: {}",
+                    again
+                ),
+            ),
             error => Failure::of(Exit::Failure, &error, &again),
         })
     }
@@ -541,11 +554,39 @@ pub(crate) fn parts<T, E>(
     Ok(all)
 }
 
-/// Opens the data directory's outbox, creating it if necessary.
+/// Opens the data directory's outbox, creating it if necessary, and sets damaged events aside.
 pub(crate) fn open_outbox(settings: &Settings) -> Result<Outbox, Failure> {
     let data_dir = settings.data_dir()?;
     folder::create(data_dir)?;
-    Ok(Outbox::open(&data_dir.join(OUTBOX_FOLDER))?)
+    let outbox = Outbox::open(&data_dir.join(OUTBOX_FOLDER))?;
+    if let Ok(genesis) = read_genesis(&data_dir.join(GENESIS_FILE)) {
+        outbox.check(genesis.park(), None)?.iter().for_each(warn_of);
+    }
+    Ok(outbox)
+}
+
+/// Says which event is damaged, and what its signer has to check.
+pub(crate) fn damage_text(damaged: &Damaged) -> String {
+    let key = &damaged.key.to_string()[..8];
+    if damaged.is_discarded {
+        tr!(
+            "a restore discarded submission {0} of key {1}, whose saved copy is damaged; find it in \
+             your own papers, and enter it again",
+            damaged.sequence,
+            key
+        )
+    } else {
+        tr!(
+            "the saved submission {0} of key {1} is damaged, and is not sent; check whether the \
+             park has it before you enter it again",
+            damaged.sequence,
+            key
+        )
+    }
+}
+
+fn warn_of(damaged: &Damaged) {
+    inform!("{}", tr!("warning: {}", damage_text(damaged)));
 }
 
 /// A recorded event and its outcome.
@@ -667,6 +708,16 @@ fn print_progress(progress: &Progress<'_>, again: &str) {
                  own, each computer needs an invitation from the park office: wattle login LINK"
             );
             inform!("{text}");
+        }
+        Progress::Damaged(damaged) => warn_of(damaged),
+        Progress::Lost(event) => {
+            let text = tr!(
+                "the park has lost a submission that it had confirmed (number {0}, {1}), so it is \
+                 sent again; tell the operator to check the node's disk",
+                event.body().sequence,
+                translated(event.body().action.name())
+            );
+            inform!("{}", tr!("warning: {}", text));
         }
         Progress::NoReceipt(_) => {
             inform!(

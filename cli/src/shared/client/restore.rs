@@ -1,6 +1,7 @@
 //! What a client does after its park was restored from a backup.
 
 pub(crate) mod bills;
+pub(crate) mod missing;
 pub(crate) mod replay;
 
 use std::path::Path;

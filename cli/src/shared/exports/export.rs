@@ -22,6 +22,7 @@ use wattle_words::moment::{of_month, plain_text};
 use crate::shared::arguments::time_argument::{Moment, Month};
 use crate::shared::exports::verified;
 use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 
 /// An export that is read offline.
@@ -104,7 +105,7 @@ impl Export {
     }
 
     /// Verifies the export, or warns that it is unverified.
-    pub(crate) fn open(args: &ExportArgs) -> Result<Export, Failure> {
+    pub(crate) fn open(args: &ExportArgs, settings: &Settings) -> Result<Export, Failure> {
         let directory = verified::open(&args.export, args.policy.iter().chain(&args.resume))?;
         if is_view(&directory) {
             return Err(Failure::usage(
@@ -118,8 +119,9 @@ impl Export {
         let verified = match &args.policy {
             Some(path) => {
                 let policy = verified::read_policy(path)?;
+                let resume = args.resume.as_deref();
                 let result =
-                    verified::verify_full_export(&directory, &policy, args.resume.as_deref())?;
+                    verified::verify_full_export(&directory, &policy, resume, Some(settings))?;
                 Some((sha256(&[&folder::read(path)?]), result))
             }
             None => {

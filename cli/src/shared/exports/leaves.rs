@@ -10,10 +10,10 @@ use wattle_formats::log::policy::Policy;
 use wattle_formats::view::Header;
 use wattle_region::archive::Files;
 use wattle_verdict::reports::not_verified;
-use wattle_verify::view::{AnyEntries, ViewEntries, any_entries, verify_view};
+use wattle_verify::view::{AnyEntries, ViewEntries, any_entries, verify_view_after};
 
 use crate::shared::exports::policy::{export_policy, outdated_policy};
-use crate::shared::exports::verified::{self, progress, read_policy, verdict};
+use crate::shared::exports::verified::{self, Records, progress, read_policy, verdict};
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 
@@ -53,10 +53,10 @@ pub(crate) struct Leaves {
 
 impl Leaves {
     /// Opens and verifies an export or view, or warns that it is unverified.
-    pub(crate) fn open(args: &LeavesArgs) -> Result<Leaves, Failure> {
+    pub(crate) fn open(args: &LeavesArgs, reader: Option<&Settings>) -> Result<Leaves, Failure> {
         let directory = verified::open(&args.folder, args.policy.iter().chain(&args.resume))?;
         let policy = args.policy.as_deref().map(read_policy).transpose()?;
-        Leaves::checked(directory, policy, args.resume.as_deref(), None)
+        Leaves::checked(directory, policy, args.resume.as_deref(), reader, None)
     }
 
     /// Verifies an export or view against a policy file, or else against the user's own park.
@@ -67,11 +67,18 @@ impl Leaves {
     ) -> Result<Leaves, Failure> {
         let directory = verified::open(path, policy)?;
         if let Some(path) = policy {
-            return Leaves::checked(directory, Some(read_policy(path)?), None, None);
+            let policy = Some(read_policy(path)?);
+            return Leaves::checked(directory, policy, None, Some(settings), None);
         }
 
         let policy = export_policy(&directory, settings)?;
-        Leaves::checked(directory, Some(policy), None, Some(settings))
+        Leaves::checked(
+            directory,
+            Some(policy),
+            None,
+            Some(settings),
+            Some(settings),
+        )
     }
 
     /// `policy_source` has the data directory that the policy came from, if no flag named it.
@@ -79,6 +86,7 @@ impl Leaves {
         directory: Files,
         policy: Option<Policy>,
         resume: Option<&Path>,
+        reader: Option<&Settings>,
         policy_source: Option<&Settings>,
     ) -> Result<Leaves, Failure> {
         let view = ViewEntries::open(&directory)?;
@@ -86,15 +94,22 @@ impl Leaves {
         let is_verified = match policy {
             Some(policy) => {
                 if view.is_some() {
-                    let view = verify_view(&directory, &policy, &mut progress("verified"));
+                    let records = reader.map(|settings| Records::of(&directory, settings));
+                    let history = records.as_ref().map(Records::read).transpose()?;
+                    let history = history.unwrap_or_default();
+                    let view =
+                        verify_view_after(&history, &directory, &policy, &mut progress("verified"));
                     if view.needs_other_policy() {
                         return Err(outdated_policy(policy_source));
                     }
                     if !view.holds() {
                         return Err(verdict(&view.report));
                     }
+                    if let Some(records) = records {
+                        records.save_or_warn(&view.report);
+                    }
                 } else {
-                    verified::verify_full_export(&directory, &policy, resume)?;
+                    verified::verify_full_export(&directory, &policy, resume, reader)?;
                 }
                 true
             }

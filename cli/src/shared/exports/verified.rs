@@ -1,5 +1,6 @@
 //! Verification for every command that reads an export, and the files that it trusts.
 
+mod history;
 pub(crate) mod months;
 mod policy_files;
 pub(crate) mod shortcut;
@@ -21,12 +22,14 @@ use wattle_region::archive::Files;
 use wattle_verdict::verdict::status_text;
 use wattle_verify::claim::{Claim, Finding, Report, Status};
 use wattle_verify::resume::{self, Reading, Resumed};
-use wattle_verify::{Options, Verified, content, verify_collected};
+use wattle_verify::{Context, Options, Verified, content, verify_in};
 use wattle_words::language::translated;
 
 use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 
+pub(crate) use history::Records;
 pub(crate) use policy_files::PolicyFiles;
 
 /// Bytes read at once.
@@ -146,13 +149,17 @@ pub(crate) fn check_is_export(source: &dyn Source, path: &Path) -> Result<(), Fa
 
 /// Verifies a whole export before it is used. With a resume file, only new entries are replayed,
 /// and the earlier ones must still have the bytes that were verified before.
+///
+/// The export must agree with the [`Records`] of a `reader`. A command that copies a ledger, and
+/// reports nothing about it, has no reader.
 pub(crate) fn verify_full_export(
     directory: &Files,
     policy: &Policy,
     resume: Option<&Path>,
+    reader: Option<&Settings>,
 ) -> Result<Verified, Failure> {
     let resumed = resume.map(read).transpose()?.flatten();
-    let mut verified = starting_at(directory, policy, resumed, resume, 0)?;
+    let mut verified = starting_at(directory, policy, resumed, resume, 0, reader)?;
     if let Some(path) = resume {
         keep(path, &mut verified)?;
     }
@@ -166,6 +173,7 @@ pub(crate) fn starting_at(
     mut resumed: Option<Resumed>,
     path: Option<&Path>,
     first: u64,
+    reader: Option<&Settings>,
 ) -> Result<Verified, Failure> {
     let is_whole = !is_cut(directory).unwrap_or(true);
     // A verification that started from a cut never replayed the older entries that reports read.
@@ -175,20 +183,20 @@ pub(crate) fn starting_at(
         && resumed
             .as_ref()
             .is_some_and(|kept| kept.ledger.size() > first);
-    let months = months::read(path, resumed.as_ref());
+    let records = reader.map(|settings| Records::of(directory, settings));
+    let history = records.as_ref().map(Records::read).transpose()?;
+    let context = Context {
+        collected: months::read(path, resumed.as_ref()),
+        month: None,
+        history: history.unwrap_or_default(),
+    };
     let options = Options {
         resumed,
         earlier: earlier.as_ref(),
         at: None,
     };
-    let verified = verify_collected(
-        directory,
-        policy,
-        options,
-        months,
-        None,
-        &mut progress("verified"),
-    );
+    let mut replayed = progress("verified");
+    let verified = verify_in(context, directory, policy, options, &mut replayed);
     if !verified.report.is_ok() {
         return Err(verdict(&verified.report));
     }
@@ -202,6 +210,9 @@ pub(crate) fn starting_at(
         let mut hashed = progress("hashed");
         content::check_from(directory, &checkpoint, first, &mut hashed)
             .map_err(|error| copy(&error))?;
+    }
+    if let Some(records) = records {
+        records.save_or_warn(&verified.report);
     }
     Ok(verified)
 }

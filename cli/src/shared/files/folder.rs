@@ -4,10 +4,12 @@ use std::fs;
 use std::io::{self, Write as _};
 use std::path::Path;
 
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use tr::tr;
 use wattle_client::retrying;
 use wattle_client::system::{self, Readers};
-use wattle_client::{durable, given};
+use wattle_client::{checked, durable, given};
 use wattle_reports::sheet::Sheet;
 
 use crate::shared::terminal::failure::{Exit, Failure};
@@ -118,7 +120,7 @@ pub(crate) fn replace(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
 }
 
 /// Saves a command's progress, so that it can be repeated after an interruption.
-pub(crate) fn write_json(path: &Path, value: &impl serde::Serialize) -> Result<(), Failure> {
+pub(crate) fn write_json(path: &Path, value: &impl Serialize) -> Result<(), Failure> {
     replace(
         path,
         &serde_json::to_vec_pretty(value).map_err(io::Error::from)?,
@@ -126,10 +128,26 @@ pub(crate) fn write_json(path: &Path, value: &impl serde::Serialize) -> Result<(
 }
 
 /// What [`write_json`] saved, if anything.
-pub(crate) fn read_json<T: serde::de::DeserializeOwned>(path: &Path) -> Result<Option<T>, Failure> {
+pub(crate) fn read_json<T: DeserializeOwned>(path: &Path) -> Result<Option<T>, Failure> {
     let parse = || {
         serde_json::from_slice(&read(path)?)
             .map_err(|error| Failure::file("read", path, &error.into()))
+    };
+    path.exists().then(parse).transpose()
+}
+
+/// Like [`write_json`], for a struct whose every value matters. It gets a field with a checksum.
+pub(crate) fn write_checked_json(path: &Path, value: &impl Serialize) -> Result<(), Failure> {
+    replace(path, &checked::to_json(value)?)
+}
+
+/// What [`write_checked_json`] saved, if anything.
+pub(crate) fn read_checked_json<T: DeserializeOwned>(path: &Path) -> Result<Option<T>, Failure> {
+    let parse = || {
+        checked::from_json(&read(path)?).map_err(|_| {
+            let next = tr!("copy it back from the directory office-ID of the park's backup");
+            Failure::new(Exit::Failure, tr!("{} is damaged", path.display()), next)
+        })
     };
     path.exists().then(parse).transpose()
 }

@@ -12,6 +12,7 @@ use tr::tr;
 use wattle_client::{Client, Proxy, durable};
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::SigningKey;
+use wattle_formats::saved_text;
 
 use crate::shared::client::trust;
 use crate::shared::files::folder;
@@ -189,16 +190,13 @@ impl Settings {
         let Some(path) = path.filter(|path| self.login.get().is_none() && path.exists()) else {
             return Ok(self.login.get());
         };
-        let mut login: Login = toml::from_str(&folder::read_text(&path)?).map_err(|error| {
-            Failure::usage(
-                tr!(
-                    "invalid settings file {0}: {1}",
-                    path.display(),
-                    error.message()
-                ),
-                tr!("run wattle login URL again"),
-            )
-        })?;
+        let invalid = |cause: &str| {
+            let what = tr!("invalid settings file {0}: {1}", path.display(), cause);
+            Failure::usage(what, tr!("run wattle login URL again"))
+        };
+        let text = saved_text::decode(folder::read(&path)?);
+        let text = text.map_err(|error| invalid(&error.to_string()))?;
+        let mut login: Login = toml::from_str(&text).map_err(|error| invalid(error.message()))?;
 
         // The given file counts while it exists, because its owner may renew it in place.
         let copy = path.with_file_name(LOGIN_CA_FILE);

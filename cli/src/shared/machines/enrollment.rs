@@ -9,6 +9,7 @@
 
 mod channel;
 pub(crate) mod office;
+pub(crate) mod retired;
 mod server;
 mod session;
 mod token;
@@ -97,6 +98,15 @@ pub(crate) enum Answer {
         #[serde(default)]
         has_backup: bool,
     },
+}
+
+/// What an admitted machine sends.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(untagged)]
+pub(crate) enum Report {
+    /// Sizes and roots of the ledger that it has set aside. The office then compares that.
+    Retired(Vec<(u64, Hash)>),
+    Installed(Receipt),
 }
 
 /// A machine's confirmation that it has stored its files.

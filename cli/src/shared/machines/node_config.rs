@@ -22,7 +22,7 @@ pub(crate) struct NodeConfig {
 impl NodeConfig {
     pub(crate) fn read(data_dir: &Path) -> Result<NodeConfig, Failure> {
         let path = data_dir.join(CONFIG_FILE);
-        toml::from_str(&folder::read_text(&path)?).map_err(|error| {
+        toml::from_str(&folder::read_lossy(&path)?).map_err(|error| {
             Failure::usage(
                 tr!(
                     "invalid node configuration {0}: {error}",

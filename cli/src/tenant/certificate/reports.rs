@@ -13,10 +13,15 @@ use wattle_words::moment::of_month;
 use super::args::{DeliveriesArgs, MatchArgs};
 use crate::shared::exports::export::{Export, factors};
 use crate::shared::files::folder;
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::{Output, PageFormat, ReportFormat};
 
-pub(super) fn run_match_report(args: &MatchArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(super) fn run_match_report(
+    args: &MatchArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     output.check_format(args.format != PageFormat::Text)?;
     let clean = args.grid_clean.unwrap_or_default();
     if clean > 10_000 {
@@ -26,7 +31,7 @@ pub(super) fn run_match_report(args: &MatchArgs, output: &mut Output<'_>) -> Res
         ));
     }
     let set = factors(args.factors.as_deref())?;
-    let export = Export::open(&args.export)?;
+    let export = Export::open(&args.export, settings)?;
     let (opening, period, basis) =
         export.open_with_draft(export.settled_period(None, args.month)?)?;
     let point = PointId(args.point);
@@ -46,10 +51,14 @@ pub(super) fn run_match_report(args: &MatchArgs, output: &mut Output<'_>) -> Res
     output.document(&report, &report.document(args.hourly), args.format)
 }
 
-pub(super) fn deliveries(args: &DeliveriesArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(super) fn deliveries(
+    args: &DeliveriesArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     output.check_format(args.format != ReportFormat::Text)?;
     let contract = args.contract.as_deref().map(folder::read).transpose()?;
-    let export = Export::open(&args.export)?;
+    let export = Export::open(&args.export, settings)?;
     let range = of_month(args.month, export.offset()).ok_or_else(|| {
         Failure::usage(tr!("invalid month {}", args.month), tr!("correct --month"))
     })?;

@@ -53,7 +53,7 @@ pub(super) fn run(
                 trust: false,
                 resume: None,
             };
-            check_against_export(&promise, &Export::open(&args)?, output)
+            check_against_export(&promise, &Export::open(&args, settings)?, output)
         }
         (None, Some(_)) => Err(Failure::usage(
             tr!("a policy alone cannot show whether a receipt was honored"),

@@ -59,7 +59,7 @@ pub(super) fn run(
     let Some(source) = args.source() else {
         return online::run(args, settings, output);
     };
-    let export = Export::open(&source)?;
+    let export = Export::open(&source, settings)?;
     output.show_times(export.offset());
     let interval = args.interval.interval(export.offset())?;
     let point = own_point(args.point, settings)?;

@@ -40,7 +40,9 @@ fn commands_read_a_zip_file_like_its_directory() {
     let bytes = fs::read(desk.path("full.zip")).unwrap();
     assert_eq!(made["bytes"], bytes.len());
     assert!(made["bytes"].as_u64() < made["transferred"].as_u64());
-    assert_eq!(desk.verdict("full.zip", 0), desk.verdict("full", 0));
+    let of_zip = desk.verdict("full.zip", 0);
+    desk.forget();
+    assert_eq!(of_zip, desk.verdict("full", 0));
     assert_eq!(desk.json("log compare full full.zip")["agree"], true);
     desk.json("log cut full.zip --month 2026-08 --out august.zip");
     let carbon =
@@ -176,8 +178,10 @@ fn gaps_and_forks_between_increments_are_rejected() {
         .failed(5, "wattle log compare");
     desk.json("export --from fork --since 300 --out x.zip");
     assert_eq!(desk.verdict("x.zip --resume kept", 5)["status"], "FAILED");
-    desk.run("log tables fork --resume other --out tables")
-        .failed(5, "--out");
+    let tables = "log tables fork --resume other --out tables";
+    desk.run(tables).failed(5, "wattle log compare");
+    desk.forget();
+    desk.run(tables).failed(5, "--out");
 }
 
 #[test]

@@ -22,6 +22,7 @@ use wattle_words::table::Table;
 
 use crate::shared::exports::export::{Export, ExportArgs, verification_note};
 use crate::shared::exports::replay;
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::{Output, PageFormat};
 
@@ -81,8 +82,12 @@ impl Corrections {
     }
 }
 
-pub(super) fn run(args: &ExportArgs, output: &mut Output<'_>) -> Result<(), Failure> {
-    let export = Export::open(args)?;
+pub(super) fn run(
+    args: &ExportArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let export = Export::open(args, settings)?;
     let unreadable = |error| Failure::of(Exit::Failure, &error, tr!("use a full export"));
     let entries = || Entries::open(&export.directory).map_err(unreadable);
     let mut log = Corrections::default();

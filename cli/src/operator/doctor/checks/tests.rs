@@ -54,6 +54,7 @@ fn healthy_park() -> Observations {
         exposed: None,
         foreign: Vec::new(),
         waiting: 0,
+        lost: Vec::new(),
     }
 }
 

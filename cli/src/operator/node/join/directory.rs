@@ -103,7 +103,7 @@ fn with_addresses(data: &Path, node: &NodeInitArgs) -> Result<String, Failure> {
         Some("p2p_listen") => format!("p2p_listen = \"{}\"\n", node.p2p_listen),
         _ => format!("{line}\n"),
     };
-    Ok(folder::read_text(&data.join(CONFIG_FILE))?
+    Ok(folder::read_lossy(&data.join(CONFIG_FILE))?
         .lines()
         .map(line)
         .collect())

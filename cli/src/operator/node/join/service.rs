@@ -1,6 +1,6 @@
 //! Stops, restores and starts the node of a machine that joins, and checks that it is a member.
 
-use std::net::TcpStream;
+use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -93,6 +93,20 @@ pub(in crate::operator) fn is_listening(data: &Path) -> bool {
     NodeConfig::read(data).is_ok_and(|it| TcpStream::connect(it.api_listen).is_ok())
 }
 
+/// Tries an address for a node. `flag` chooses its port.
+pub(in crate::operator) fn listen(address: SocketAddr, flag: &str) -> Result<TcpListener, Failure> {
+    TcpListener::bind(address).map_err(|error| {
+        Failure::new(
+            Exit::Failure,
+            tr!("cannot listen on {0}: {1}", address, error),
+            tr!(
+                "stop the program that uses this port, or choose another with {}",
+                flag
+            ),
+        )
+    })
+}
+
 /// Builds the node's data from the received backup.
 pub(super) fn restore(data: &Path) -> Result<(), Failure> {
     let backup = data.join(transfer::NAME);
@@ -124,6 +138,14 @@ pub(in crate::operator) fn restore_from(backup: &Path, data: &Path) -> Result<()
         what.trim(),
         tr!("remove the cause, and repeat this command"),
     ))
+}
+
+/// Has `wattled` save a stopped node's unsealed entries in its directory. Returns whether it could.
+pub(in crate::operator) fn save_unsealed(data: &Path) -> bool {
+    let mut command = Command::new(program());
+    command.args(["run", "--save-unsealed", "--config"]);
+    let output = command.arg(data.join(CONFIG_FILE)).output();
+    output.is_ok_and(|output| output.status.success())
 }
 
 /// The `wattled` beside this program, or else the one on `PATH`.

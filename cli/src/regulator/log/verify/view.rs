@@ -11,9 +11,11 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
 use wattle_region::archive::Files;
 use wattle_reports::labels::role_name;
+use wattle_verdict::previous;
 use wattle_verify::claim::Finding;
+use wattle_verify::previous::Previous;
 use wattle_verify::summary::ParticipantSummary;
-use wattle_verify::view::{ViewReport, verify_view};
+use wattle_verify::view::{ViewReport, verify_view_after};
 use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::{line, paragraph};
@@ -22,7 +24,7 @@ use wattle_words::text::printable;
 use super::{write_claims, write_not_covered};
 use crate::regulator::log::args::VerifyArgs;
 use crate::shared::exports::policy::outdated_policy;
-use crate::shared::exports::verified::{progress, verdict};
+use crate::shared::exports::verified::{Records, progress, verdict};
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
@@ -40,6 +42,9 @@ struct ViewResult<'a> {
     trades: u64,
     recovery: &'a [wattle_formats::recovery::Record],
     sums: Option<&'a ParticipantSummary>,
+    previous: Option<&'a Previous>,
+    /// Whether this computer has a record of the verification.
+    remembered: bool,
 }
 
 #[derive(Serialize)]
@@ -58,7 +63,9 @@ pub(super) fn run(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let view = verify_view(directory, policy, &mut progress("verified"));
+    let records = Records::of(directory, settings);
+    let history = records.read()?;
+    let view = verify_view_after(&history, directory, policy, &mut progress("verified"));
     let own = view.header.map(|header| header.participant);
     let key = |key: &wattle_verify::view::OwnKey| Key {
         key: hex::encode(&key.key.0),
@@ -73,7 +80,13 @@ pub(super) fn run(
         size: view.report.size,
         keys: view.keys.iter().map(key).collect(),
         trades: view.trades,
-        recovery: &view.report.summary.recovery,
+        recovery: if view.report.is_credible() {
+            &view.report.summary.recovery
+        } else {
+            &[]
+        },
+        previous: view.report.previous.as_ref(),
+        remembered: view.holds() && records.save(&view.report),
         sums: own
             .filter(|_| view.holds())
             .and_then(|own| view.report.summary.participants.get(&own)),
@@ -102,10 +115,10 @@ pub(super) fn run(
 fn write(writer: &mut dyn Write, view: &ViewReport, found: &ViewResult<'_>) -> io::Result<()> {
     let integrity = if view.holds() {
         tr!("yes, but only this participant's entries were checked")
-    } else if view.report.seal_doubt().is_some() {
-        tr!("cannot tell")
-    } else {
+    } else if view.report.is_altered() {
         tr!("NO")
+    } else {
+        tr!("cannot tell")
     };
     let answers = wattle_verdict::verdict::answer_lines(
         &integrity,
@@ -114,7 +127,10 @@ fn write(writer: &mut dyn Write, view: &ViewReport, found: &ViewResult<'_>) -> i
     paragraph(writer, &(answers.join("\n") + "\n"))?;
 
     write_claims(writer, &view.report)?;
-    if view.report.seal_doubt().is_some() {
+    if let Some(objection) = previous::objection(&view.report) {
+        return paragraph(writer, &objection);
+    }
+    if view.report.seal_doubt().is_some() || view.report.unlinked.is_some() {
         return Ok(());
     }
     let Some(participant) = found.participant.filter(|_| view.holds()) else {
@@ -181,7 +197,10 @@ fn write(writer: &mut dyn Write, view: &ViewReport, found: &ViewResult<'_>) -> i
             found.leaves,
             printable(name)
         ),
-    )
+    )?;
+    let unsaved = (!found.remembered).then(previous::unsaved);
+    let mut notices = previous::notice(&view.report).into_iter().chain(unsaved);
+    notices.try_for_each(|notice| paragraph(writer, &notice))
 }
 
 fn write_sums(writer: &mut dyn Write, sums: &ParticipantSummary, trades: u64) -> io::Result<()> {

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_client::api::DraftMonth;
-use wattle_client::durable;
 use wattle_client::retrying;
+use wattle_client::{checked, durable};
 use wattle_market::interval::LocalMonth;
 use wattle_reports::account::bill_number;
 use wattle_reports::invoice::Bill;
@@ -39,14 +39,14 @@ fn path(month: LocalMonth, park: &Park<'_>) -> Result<PathBuf, Failure> {
 
 fn load(month: LocalMonth, park: &Park<'_>) -> Result<Option<SavedBillTotals>, Failure> {
     let bytes = retrying::read(path(month, park)?).ok();
-    Ok(bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
+    Ok(bytes.and_then(|bytes| checked::from_json(&bytes).ok()))
 }
 
 fn store(month: LocalMonth, saved: &SavedBillTotals, park: &Park<'_>) -> Result<(), Failure> {
     let path = path(month, park)?;
     let write = || {
         path.parent().map_or(Ok(()), durable::create_folder)?;
-        durable::replace(&path, &serde_json::to_vec(saved)?)
+        durable::replace(&path, &checked::to_json(saved)?)
     };
     write().map_err(|error| Failure::file("write", &path, &error))
 }

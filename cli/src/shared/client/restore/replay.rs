@@ -15,11 +15,12 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
 use wattle_office::plan;
 use wattle_words::language::translated;
+use wattle_words::text::printable;
 use wattle_words::{moment, shown};
 
 use super::bills;
 use crate::shared::changes::review;
-use crate::shared::client::park::Park;
+use crate::shared::client::park::{Park, damage_text};
 use crate::shared::files::{meter_file, secret};
 use crate::shared::terminal::failure::{Exit, Failure};
 
@@ -63,6 +64,28 @@ struct Replay<'a> {
 /// Restores what it can, with every key in the data directory. With `dismiss`, what it cannot is
 /// listed for the last time, unless it only waits for a close.
 pub(crate) fn run(park: &Park<'_>, dismiss: bool) -> Result<ReplaySummary, Failure> {
+    let mut done = restore_all(park, dismiss)?;
+    let outbox = park.outbox()?;
+    for damaged in outbox.damaged()? {
+        let event = tr!("submission {}", damaged.sequence);
+        let reason = damage_text(&damaged);
+        if dismiss {
+            meter_file::show(&[tr!("dismissed: {0}: {1}", event, reason)]);
+        } else if damaged.is_discarded {
+            done.outstanding.push(Outstanding {
+                event,
+                reason,
+                awaits_close: false,
+            });
+        }
+    }
+    if dismiss {
+        outbox.dismiss_damaged()?;
+    }
+    Ok(done)
+}
+
+fn restore_all(park: &Park<'_>, dismiss: bool) -> Result<ReplaySummary, Failure> {
     let outbox = park.outbox()?;
     let mut done = ReplaySummary::default();
     let mut unlisted = outbox.keys_to_recover(&park.client)?;
@@ -136,7 +159,8 @@ fn approved_month(action: &Action) -> Option<LocalMonth> {
     }
 }
 
-fn keys(park: &Park<'_>) -> Result<Vec<SigningKey>, Failure> {
+/// Every key in the data directory that can be unlocked.
+pub(crate) fn keys(park: &Park<'_>) -> Result<Vec<SigningKey>, Failure> {
     let files = std::fs::read_dir(park.settings.data_dir()?)
         .into_iter()
         .flatten()
@@ -408,8 +432,9 @@ pub(crate) fn describe(event: &SignedEvent, offset: i16) -> String {
         Action::IssueNote(note) => {
             format!(" #{} {} {}", note.participant, note.month, note.reason)
         }
+        Action::Dispute { month, reason, .. } => format!(" {month} {reason}"),
         _ => String::new(),
     };
     let time = moment::minute_text(body.issued_at, offset);
-    format!("{time} {}{values}", body.action.name())
+    printable(&format!("{time} {}{values}", body.action.name()))
 }

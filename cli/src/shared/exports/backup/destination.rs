@@ -59,7 +59,10 @@ impl Destination {
             Ok(owner) => owner == own,
             Err(_) => state_file(out, &data_dir).exists(),
         };
-        let directory = match folder::read_json::<PathBuf>(&marker)? {
+        // A damaged marker names a directory that was never chosen.
+        let chosen = folder::read_json::<PathBuf>(&marker).ok().flatten();
+        let chosen = chosen.filter(|chosen| chosen.starts_with(&named) && chosen.exists());
+        let directory = match chosen {
             Some(chosen) if chosen != named => chosen,
             None if is_continuous && !is_at_top() => out.join(&own),
             _ => out.to_owned(),

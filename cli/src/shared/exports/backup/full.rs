@@ -10,8 +10,9 @@ use wattle_client::api::EntryRecord;
 use wattle_client::export::tail::{self, Tail};
 use wattle_client::retrying;
 use wattle_client::{Client, durable, export};
+use wattle_formats::batch::SignedHeader;
 use wattle_formats::entry::{Dropped, Entry};
-use wattle_formats::export::{Source as _, unsealed};
+use wattle_formats::export::{Entries, Source as _, unsealed};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::hex;
@@ -24,6 +25,7 @@ use wattle_verify::recovery::Lineage;
 use wattle_verify::{Verified, content};
 use wattle_words::terminal::line;
 
+use super::generations::unsealed_entries;
 use super::position::Position;
 use crate::shared::client::park::Park;
 use crate::shared::exports::verified;
@@ -77,7 +79,12 @@ pub(super) fn save<'a>(
             Err(failure)
         }
     });
-    let checked = checked.and_then(|ledger| keeps_unsealed(out, exported.previous, ledger));
+    let checked = checked.and_then(|ledger| {
+        let files = verified::open(out, [])?;
+        let sealed = Entries::open_partial(&files)?.starting_at(exported.previous);
+        let sealed = sealed.map_while(|read| Some(read.ok()?.entry));
+        keeps_unsealed(out, exported.previous, sealed, &ledger).map(|()| ledger)
+    });
     if let (Err(_), Some(note)) = (&checked, &earlier) {
         export::revert(out, note, &exported.checkpoint)?;
     }
@@ -123,22 +130,48 @@ impl BackupSummary<'_> {
     }
 }
 
-/// Fails if a restore discarded unsealed entries of the previous backup, which may be their only
-/// copy. `sealed` is the size of that backup's checkpoint.
-fn keeps_unsealed(backup: &Path, sealed: u64, ledger: Ledger) -> Result<Ledger, Failure> {
-    let bytes = tail::joined(|name| Ok(retrying::read(backup.join(name)).ok()));
-    let bytes = bytes.ok().flatten().unwrap_or_default();
-    let leaves = unsealed::decode(&bytes, sealed).unwrap_or_default();
-    for (_, restore) in ledger.state().registry.recovery().restores() {
-        let saved = (sealed..).zip(&leaves).find(|(at, _)| *at == restore.size);
-        if saved.is_some_and(|(_, leaf)| !matches!(Entry::decode(leaf), Ok(Entry::Recovery(_)))) {
-            return Err(verified::discarded_entries_failure(
-                restore.size,
-                sealed + leaves.len() as u64,
-            ));
+/// Fails if the node's `entries` from `first` on contradict the backup's unsealed ones, which may
+/// be their only copy. A difference without a signature is only damage to the backup.
+fn keeps_unsealed(
+    backup: &Path,
+    first: u64,
+    entries: impl Iterator<Item = Entry>,
+    ledger: &Ledger,
+) -> Result<(), Failure> {
+    let kept = unsealed_entries(|name| Ok(retrying::read(backup.join(name)).ok()), first);
+    let end = first + kept.len() as u64;
+    for ((index, kept), entry) in (first..).zip(kept).zip(entries) {
+        match (Entry::decode(&kept), entry) {
+            (Ok(Entry::Recovery(_)), Entry::Recovery(_)) => {}
+            (_, Entry::Recovery(_)) => return Err(verified::discarded_entries_failure(index, end)),
+            (Ok(Entry::Batch { header, .. }), entry) if is_other_batch(&header, &entry, ledger) => {
+                return Err(Failure::new(
+                    Exit::Verification,
+                    tr!(
+                        "the node has lost the backup's entries {0} to {1}",
+                        index,
+                        end - 1
+                    ),
+                    tr!("keep that directory, and restore the park from it"),
+                ));
+            }
+            _ => {}
         }
     }
-    Ok(ledger)
+    Ok(())
+}
+
+fn is_other_batch(header: &[u8], entry: &Entry, ledger: &Ledger) -> bool {
+    let is_signed = |signed: SignedHeader| {
+        let node = ledger.members().node(signed.body().node);
+        node.is_some_and(|node| {
+            node.batch
+                .verify(&signed.message(), signed.signature())
+                .is_ok()
+        })
+    };
+    !matches!(entry, Entry::Batch { header: own, .. } if own == header)
+        && SignedHeader::parse(header).is_ok_and(is_signed)
 }
 
 /// Verifies the sealed part of a backup, and returns its ledger.
@@ -150,7 +183,7 @@ pub(super) fn verify(
     let (directory, found) = open(path, genesis)?;
     let policy = policy.unwrap_or_else(|| own_policy(&directory, &found));
     Ok(ledger_of(verified::verify_full_export(
-        &directory, &policy, None,
+        &directory, &policy, None, None,
     )?))
 }
 
@@ -168,7 +201,7 @@ fn verify_increment(path: &Path, genesis: &Genesis, state: &Path) -> Result<Ledg
     });
     let (next, policy) = kept.unwrap_or_else(|| (0, own_policy(&directory, genesis)));
     let known = resumed.as_ref().map_or(0, |resumed| resumed.ledger.size());
-    let mut checked = verified::starting_at(&directory, &policy, resumed, None, known)?;
+    let mut checked = verified::starting_at(&directory, &policy, resumed, None, known, None)?;
     let next = if next < known { next } else { 0 };
     if let Some(ledger) = checked.ledger.as_ref().filter(|_| known > 0) {
         content::check_part(
@@ -257,11 +290,7 @@ pub(super) fn with_unsealed(backup: &Path, mut ledger: Ledger) -> Result<Ledger,
 fn save_unsealed(client: &Client, out: &Path, mut ledger: Ledger) -> Result<Ledger, Failure> {
     let status = client.status()?;
     let first = ledger.size();
-    // A lagging node never shortens a backup.
-    match with_unsealed(out, ledger.clone()) {
-        Ok(kept) if kept.size() >= status.tree_size => return Ok(kept),
-        _ => {}
-    }
+    let kept = with_unsealed(out, ledger.clone()).ok();
     let invalid = || {
         Failure::new(
             Exit::Verification,
@@ -292,6 +321,13 @@ fn save_unsealed(client: &Client, out: &Path, mut ledger: Ledger) -> Result<Ledg
     }
     if first < status.tree_size && ledger.root() != status.root {
         return Err(invalid());
+    }
+
+    let entries = leaves.iter().map_while(|leaf| Entry::decode(leaf).ok());
+    keeps_unsealed(out, first, entries, &ledger)?;
+    // A lagging node never shortens a backup.
+    if let Some(kept) = kept.filter(|kept| kept.size() > ledger.size()) {
+        return Ok(kept);
     }
     Tail::replace(out, first, leaves).map_err(|error| Failure::file("write", out, &error))?;
     Ok(ledger)

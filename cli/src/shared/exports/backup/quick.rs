@@ -3,10 +3,11 @@
 
 use std::path::{Path, PathBuf};
 
-use wattle_client::export::tail::Tail;
+use wattle_client::export::tail::{self, Tail};
 use wattle_client::retrying;
 use wattle_client::{Client, export};
 use wattle_formats::export::unsealed;
+use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::log::Policy;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::note::Note;
@@ -31,6 +32,8 @@ pub(super) struct Follower {
     tree: Tree,
     /// `None` while it has no unsealed entries.
     tail: Option<Tail>,
+    /// The hash of those entries as they were written.
+    tail_hash: Hash,
     policy: Policy,
     /// The next of the older entries to check for damage.
     scrubbed: u64,
@@ -58,6 +61,7 @@ impl Follower {
                     // A day's rounds may not reach every entry, so each day starts somewhere else.
                     scrubbed: u64::from_le_bytes(*tree.root().0.first_chunk()?) % sealed.max(1),
                     tail: (size > sealed).then(|| Tail::starting_at(size)),
+                    tail_hash: tail_hash(out),
                     tree,
                     policy: policy.parse().ok()?,
                 })
@@ -78,8 +82,9 @@ impl Follower {
             == self.position)
             .then_some(())?;
         (retrying::read_to_string(self.out.join("checkpoint")).ok()? == self.note).then_some(())?;
-        // A stick that was pulled may have lost its unsealed entries.
+        // A stick that was pulled may have lost its unsealed entries, and a bad one changed them.
         (export::Backup::read(&self.out)?.entries == self.tree.size()).then_some(())?;
+        (tail_hash(&self.out) == self.tail_hash).then_some(())?;
         // The checkpoint comes first, so that the entries reach at least as far.
         let note = client.checkpoint().ok()?;
         let parsed = Note::parse(note.as_bytes()).ok()?;
@@ -138,6 +143,12 @@ impl Follower {
             Some(_) => return None,
             None => self.tail = Some(Tail::replace(&self.out, self.sealed, new).ok()?),
         }
+        self.tail_hash = tail_hash(&self.out);
         Some(self)
     }
+}
+
+fn tail_hash(backup: &Path) -> Hash {
+    let tail = tail::joined(|name| Ok(retrying::read(backup.join(name)).ok()));
+    sha256(&[&tail.ok().flatten().unwrap_or_default()])
 }

@@ -7,7 +7,6 @@ use tr::tr;
 use wattle_client::clock::wall_ms;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
-use wattle_formats::export::{Entries, Source as _};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::hex;
@@ -16,7 +15,6 @@ use wattle_formats::log::Policy;
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::recovery::{Operation, Request};
 use wattle_market::interval::Timestamp;
-use wattle_region::archive::Files;
 use wattle_state::ledger::Ledger;
 use wattle_words::moment::minute_text;
 
@@ -25,6 +23,7 @@ use super::{destination, full};
 use crate::shared::changes::review::warn;
 use crate::shared::client::restore::rejected;
 use crate::shared::client::trust::{self, GENESIS_FILE};
+use crate::shared::exports::ledger_copy::LedgerCopy;
 use crate::shared::exports::verified;
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
@@ -166,13 +165,13 @@ impl Source {
     /// Whether it has every event that somebody signed in another copy. Everything else in a ledger
     /// is calculated again.
     pub(crate) fn has_events_of(&self, other: &Source) -> Result<bool, Failure> {
-        let own_files = verified::open(&self.backup, [])?;
-        let other_files = verified::open(&other.backup, [])?;
-        let mut own = self.events(&own_files)?;
+        let own_copy = LedgerCopy::Backup(verified::open(&self.backup, [])?);
+        let other_copy = LedgerCopy::Backup(verified::open(&other.backup, [])?);
+        let mut own = events(&own_copy)?;
 
         // Two copies of one history have the same events in the same order.
         let mut skipped = BTreeSet::new();
-        for wanted in other.events(&other_files)? {
+        for wanted in events(&other_copy)? {
             let wanted = wanted?;
             while !skipped.remove(&wanted) {
                 match own.next() {
@@ -182,27 +181,6 @@ impl Source {
             }
         }
         Ok(true)
-    }
-
-    /// The hashes of its signed events, apart from those that only finish a restore.
-    fn events<'a>(
-        &self,
-        files: &'a Files,
-    ) -> Result<impl Iterator<Item = Result<Hash, Failure>> + use<'a>, Failure> {
-        let sealed = Entries::open(files)?.map(|read| Ok(read?.entry));
-        let leaves =
-            generations::unsealed_entries(|name| files.read(name, usize::MAX), self.sealed);
-        let unsealed = leaves.into_iter().flat_map(|leaf| Entry::decode(&leaf));
-
-        Ok(sealed
-            .chain(unsealed.map(Ok))
-            .filter_map(|entry| match entry {
-                Ok(Entry::Event { signed, .. }) if !is_finish(&signed) => {
-                    Some(Ok(sha256(&[&signed])))
-                }
-                Ok(_) => None,
-                Err(failure) => Some(Err(failure)),
-            }))
     }
 
     pub(crate) fn signed(&self, voters: Vec<NodeRecord>) -> Request {
@@ -228,6 +206,15 @@ impl Source {
         trust::pin(&data_dir.join(GENESIS_FILE), self.ledger.genesis().clone())?;
         ensure_network_key(&data_dir.join("network.key"))
     }
+}
+
+/// The hashes of a copy's signed events, apart from those that only finish a restore.
+fn events(copy: &LedgerCopy) -> Result<impl Iterator<Item = Result<Hash, Failure>>, Failure> {
+    Ok(copy.entries(0)?.filter_map(|entry| match entry {
+        Ok(Entry::Event { signed, .. }) if !is_finish(&signed) => Some(Ok(sha256(&[&signed]))),
+        Ok(_) => None,
+        Err(failure) => Some(Err(failure)),
+    }))
 }
 
 fn is_finish(signed: &[u8]) -> bool {

@@ -6,8 +6,9 @@ use tr::tr;
 use wattle_formats::hash::Hash;
 use wattle_formats::log::policy::Policy;
 use wattle_verdict::recovery::describe;
-use wattle_verdict::succession;
+use wattle_verdict::{previous, succession};
 use wattle_verify::claim::Report;
+use wattle_verify::previous::Relation;
 use wattle_verify::voters::{Obstacle, SealDoubt};
 use wattle_words::shown;
 
@@ -73,7 +74,13 @@ impl<'a> PolicyFiles<'a> {
 
     /// The failure for a report that did not pass.
     pub(crate) fn failure(&self, report: &Report) -> Failure {
+        if let Some(failure) = self.objection(report) {
+            return failure;
+        }
         match (report.seal_doubt(), report.succession()) {
+            (_, Err(obstacle @ Obstacle::Older(_))) if report.unlinked.is_some() => {
+                self.refusal(report, obstacle)
+            }
             (Some(SealDoubt::TooFewVoters), _) => self.refusal(report, Obstacle::Unsealed),
             (Some(_), Ok(_)) => Failure::new(
                 Exit::Verification,
@@ -90,12 +97,68 @@ impl<'a> PolicyFiles<'a> {
         }
     }
 
+    /// The failure for an export that does not agree with this computer's records.
+    fn objection(&self, report: &Report) -> Option<Failure> {
+        let previous = report.previous.as_ref()?;
+        let (what, next) = match previous.relation {
+            Relation::Same | Relation::Extends | Relation::Older | Relation::Restored => {
+                return None;
+            }
+            Relation::Contradicts => (
+                tr!("the park has signed two histories, and this computer has verified the other"),
+                self.comparison(),
+            ),
+            Relation::Unknown => (
+                tr!("this export is older than what this computer has verified"),
+                self.proof_by_newer(),
+            ),
+            Relation::Gap => (
+                tr!("this export starts after what this computer has verified"),
+                tr!(
+                    "ask for a full export, or for this cut: wattle log cut FULL-EXPORT --policy \
+                     POLICY --after {} --out DIR",
+                    previous.size
+                ),
+            ),
+            Relation::Replaced => (
+                tr!("a restore has replaced this export's history"),
+                tr!("download the export again"),
+            ),
+            Relation::Untrusted | Relation::Damaged => (
+                tr!("the record of an earlier verification cannot be used"),
+                tr!(
+                    "move it away, and verify your newest kept export before this one:\n    mv {0} \
+                     {1}",
+                    shown::argument(&previous.file),
+                    shown::argument(format!("{}.unused", previous.file))
+                ),
+            ),
+        };
+        Some(Failure::new(Exit::Verification, what, next))
+    }
+
+    fn proof_by_newer(&self) -> String {
+        tr!(
+            "keep it, and check that a newer, full export continues it:\n    wattle verify \
+             NEWER-EXPORT --policy {0} --earlier {1}",
+            shown::path(self.policy),
+            shown::path(self.export)
+        )
+    }
+
+    fn comparison(&self) -> String {
+        tr!(
+            "keep it as evidence, and find the first difference:\n    wattle log compare {0} \
+             EARLIER-EXPORT --policy {1}",
+            shown::path(self.export),
+            shown::path(self.policy)
+        )
+    }
+
     /// Why the policy cannot move to an export's last voters.
     fn refusal(&self, report: &Report, obstacle: Obstacle) -> Failure {
-        let export = shown::path(self.export);
         let policy = shown::path(self.policy);
         let next = match obstacle {
-            Obstacle::Unchanged => tr!("continue to use your current policy"),
             Obstacle::OtherLedger => tr!("use an export and a policy of the same park"),
             Obstacle::Unsealed => tr!("download an export from another node"),
             Obstacle::Cut => tr!(
@@ -103,25 +166,11 @@ impl<'a> PolicyFiles<'a> {
                  --policy {} --out NEW-FILE",
                 policy
             ),
-            Obstacle::NeverVoted | Obstacle::Older(_) => tr!(
-                "keep it, and check that a newer, full export continues it:\n    wattle verify \
-                 NEWER-EXPORT --policy {0} --earlier {1}",
-                policy,
-                export
-            ),
-            Obstacle::RolledBack(_) => tr!(
-                "keep it as evidence, and find the first difference:\n    wattle log compare {0} \
-                 EARLIER-EXPORT --policy {1}",
-                export,
-                policy
-            ),
+            Obstacle::NeverVoted | Obstacle::Older(_) => self.proof_by_newer(),
+            Obstacle::RolledBack(_) => self.comparison(),
             _ => return failed_checks(report),
         };
-        let exit = match obstacle {
-            Obstacle::Unchanged => Exit::Failure,
-            _ => Exit::Verification,
-        };
-        Failure::new(exit, succession::cause(obstacle), next)
+        Failure::new(Exit::Verification, succession::cause(obstacle), next)
     }
 
     /// The policy of the export's last voters, after showing the changes that lead to them. A
@@ -132,6 +181,7 @@ impl<'a> PolicyFiles<'a> {
         accepted: Option<Hash>,
         accept: impl FnOnce(Hash) -> String,
     ) -> Result<Policy, Failure> {
+        self.objection(report).map_or(Ok(()), Err)?;
         let offer = report.succession();
         let offer = offer.map_err(|obstacle| self.refusal(report, obstacle))?;
         for change in succession::changes(offer) {
@@ -142,6 +192,9 @@ impl<'a> PolicyFiles<'a> {
                 inform!("{}", describe(record, report.summary.utc_offset_minutes));
             }
             inform!("{}", succession::loss(offer));
+            if let Some(loss) = previous::loss(report) {
+                inform!("{loss}");
+            }
         }
 
         offer.policy(accepted).cloned().map_err(|restore| {

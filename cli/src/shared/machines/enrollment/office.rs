@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use tr::tr;
+use wattle_client::Client;
 use wattle_client::api::{NodeAddress, RegisteredNode, Status};
 use wattle_client::clock::wall_ms;
 use wattle_client::roster::Roster;
@@ -55,6 +56,8 @@ pub(crate) struct Delivery {
     /// The signed registration or restore plan.
     pub(crate) registration: Option<Vec<u8>>,
     pub(crate) backup: Option<PathBuf>,
+    /// Reads the whole ledger of a running park, to compare it with one that a machine sets aside.
+    pub(crate) reader: Option<Client>,
 }
 
 /// A session whose machines are all confirmed.
@@ -152,6 +155,7 @@ impl<'a> Office<'a> {
         state.session.has_delivered = true;
         state.save()?;
         state.backup.clone_from(&delivery.backup);
+        state.reader = delivery.reader.take();
         for application in &self.applications {
             if let Some(request) = application.record.request()? {
                 certified.push(authority.certify(&request, NODE_DAYS, data)?);
@@ -362,6 +366,7 @@ fn open(vacancies: Vacancies, settings: &Settings) -> Result<Server, Failure> {
         registered,
         answers: BTreeMap::new(),
         backup: None,
+        reader: None,
         sent: BTreeSet::new(),
         awaiting_start: BTreeSet::new(),
     };

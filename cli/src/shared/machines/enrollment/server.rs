@@ -16,9 +16,10 @@ use wattle_formats::hash::Hash;
 use wattle_formats::nodes::NodeStanding;
 use wattle_formats::registration::NodeId;
 
-use super::Receipt;
 use super::session::Session;
-use super::{Answer, Application, Channel, transfer};
+use super::{Answer, Application, Channel, Report, retired, transfer};
+use crate::shared::exports::ledger_copy::LedgerCopy;
+use crate::shared::exports::verified;
 use crate::shared::files::folder;
 use crate::shared::terminal::failure::Failure;
 
@@ -39,6 +40,8 @@ pub(super) struct State {
     /// The files for each confirmed application, by its digest.
     pub(super) answers: BTreeMap<Hash, Answer>,
     pub(super) backup: Option<PathBuf>,
+    /// Reads the whole ledger, if the park is running.
+    pub(super) reader: Option<Client>,
     /// The applications whose answers were sent.
     pub(super) sent: BTreeSet<Hash>,
     /// The enrollments that are complete, but whose nodes must be started by hand.
@@ -117,11 +120,37 @@ impl Server {
                 })?;
             }
             self.state().sent.insert(application.digest());
-            if let Receipt { has_service: false } = channel.receive()? {
+            let receipt = loop {
+                match channel.receive()? {
+                    Report::Installed(receipt) => break receipt,
+                    Report::Retired(roots) => {
+                        if let Err(failure) = self.compare(&roots, &mut channel) {
+                            failure.print();
+                            return Ok(());
+                        }
+                    }
+                }
+            };
+            if !receipt.has_service {
                 self.state().awaiting_start.insert(application.digest());
             }
         }
         Ok(())
+    }
+
+    /// The lock is held throughout, because all machines add to one list.
+    fn compare(&self, roots: &[(u64, Hash)], channel: &mut Channel) -> Result<(), Failure> {
+        let state = self.state();
+        let park = match (&state.reader, &state.backup) {
+            (Some(client), _) => LedgerCopy::Running(Box::new(client.clone())),
+            (None, Some(backup)) => LedgerCopy::Backup(verified::open(backup, [])?),
+            (None, None) => return Err(io::Error::from(io::ErrorKind::InvalidData).into()),
+        };
+        let office = state
+            .path
+            .parent()
+            .expect("the session is in the data directory");
+        retired::receive(roots, &park, office, channel)
     }
 
     fn record(&self, application: &Application, seen: IpAddr) -> Result<(), Answer> {
