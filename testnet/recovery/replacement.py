@@ -89,6 +89,27 @@ def returned(desktop: Desktop) -> None:
     assert desktop.payments() == ["P1", "P2"]
 
 
+def rejoined(desktop: Desktop) -> None:
+    """Only building 2 has a payment, because the park was restored from an older stick."""
+    desktop.found_park()
+    desktop.pay("P1")
+    desktop.run("setup")
+    desktop.shell("cp -a usb older")
+    grow(desktop, 2)
+    desktop.pay("P2")
+    await_copy(desktop, 2)
+    lose_office(desktop)
+    desktop.shell("rm -r usb; mv older usb")
+    desktop.run(RESTORE)
+
+    desktop.admit(f"node register --listen {desktop.office}:8079", [2])
+    for terminal in ("office", "join2"):
+        assert "P2" in desktop.log(terminal) and "P1" not in desktop.log(terminal)
+    assert "P2" in findings(desktop, "problems")
+    desktop.pay("P2")
+    assert "P2" not in findings(desktop, "problems") and desktop.payments() == ["P1", "P2"]
+
+
 def rehearse(desktop: Desktop, name: str, source: str = "../usb/wattle") -> Any:
     """Restores a copy of the stick on building 2's machine. Returns what that node then serves."""
     desktop.run("setup")
@@ -231,4 +252,4 @@ def rerouted(desktop: Desktop) -> None:
     assert desktop.payments() == ["P1"]
 
 
-CASES = (returned, undisturbed, outgrown, rerouted)
+CASES = (rejoined, returned, undisturbed, outgrown, rerouted)

@@ -5,6 +5,7 @@ mod answers;
 pub(crate) mod args;
 mod backup;
 mod backup_choice;
+mod damage;
 mod files;
 mod keeper;
 mod mirror;
@@ -17,6 +18,7 @@ mod rewind;
 mod sudo;
 mod summary;
 mod units;
+mod versions;
 mod watch;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -90,6 +92,7 @@ pub(crate) fn run(
         is_verbose,
     };
 
+    damage::repair(&office, args.restore.as_deref())?;
     let saved = Progress::read(&office)?.map(setup);
     if args.stop || args.keep_backup {
         let mut saved = saved.ok_or_else(|| {
@@ -310,7 +313,15 @@ impl Setup<'_> {
         let can_grow = is_attended && self.address.host.is_some() && !self.progress.is_service;
         let has_keeper = self.progress.backup.is_some() || can_grow;
         let settings = self.node_settings();
-        let start = || Node::start(self.progress.node, settings, is_attended && !has_keeper);
+        let copy = self.restore_source();
+        let start = || {
+            Node::start(
+                self.progress.node,
+                settings,
+                copy,
+                is_attended && !has_keeper,
+            )
+        };
         let mut node = messages::suppressed(start)?;
         node.is_attached = is_attended && node.is_own();
         if has_keeper {
@@ -362,7 +373,6 @@ impl Setup<'_> {
         let was_running = process::is_running(&self.node);
         if was_running {
             self.back_up();
-            self.save_unsealed();
         }
         process::stop(&self.node_settings())?;
         if was_running {
@@ -374,7 +384,6 @@ impl Setup<'_> {
     /// Stops the node and its keeper at once.
     fn halt(&self) -> Result<(), Failure> {
         self.stop_keeper()?;
-        self.save_unsealed();
         messages::suppressed(|| process::stop(&self.node_settings()))
     }
 

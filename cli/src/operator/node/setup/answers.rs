@@ -19,7 +19,7 @@ use wattle_words::{amount, display_name, moment, shown};
 use super::args::{Answer, FirstMonth, SetupArgs};
 use super::sudo;
 use crate::operator::node::args::NodeInitArgs;
-use crate::operator::node::join::service::SERVICE_DIR;
+use crate::operator::node::join::service::{self, SERVICE_DIR};
 use crate::shared::changes::review::warn;
 use crate::shared::client::park::REGISTRAR_KEY;
 use crate::shared::client::trust::GENESIS_FILE;
@@ -124,12 +124,12 @@ impl Progress {
     }
 
     pub(super) fn read(office: &Path) -> Result<Option<Progress>, Failure> {
-        folder::read_json(&office.join(SETUP_FILE))
+        folder::read_checked_json(&office.join(SETUP_FILE))
     }
 
     pub(super) fn save(&self, office: &Path) -> Result<(), Failure> {
         folder::create(office)?;
-        folder::write_json(&office.join(SETUP_FILE), self)
+        folder::write_checked_json(&office.join(SETUP_FILE), self)
     }
 
     /// The saved answers with the flags applied, or else new ones.
@@ -140,7 +140,9 @@ impl Progress {
             None => {
                 check_unused(office)?;
                 let park = ParkAnswers::ask(args, None, settings)?;
-                Progress::new(park, Address::ask(args, None, settings)?)
+                let address = Address::ask(args, None, settings)?;
+                address.check_ports([].into_iter())?;
+                Progress::new(park, address)
             }
         };
         progress.is_service |= args.service && sudo::moves_node(office);
@@ -161,7 +163,9 @@ impl Progress {
             return Err(Failure::usage(what, next));
         }
 
-        self.address = Address::ask(args, Some(&self.address), settings)?;
+        let address = Address::ask(args, Some(&self.address), settings)?;
+        address.check_ports([&self.address].into_iter().chain(&self.installed))?;
+        self.address = address;
         Ok(self)
     }
 
@@ -353,6 +357,23 @@ impl Address {
             api_port: api_port.unwrap_or_else(|| free_port(API_PORT)),
             p2p_port: p2p_port.unwrap_or_else(|| free_port(9080)),
         })
+    }
+
+    /// Fails if a port is in use, before anything is stopped or saved. The park's own node may hold
+    /// those of its `earlier` addresses.
+    fn check_ports<'a>(&self, earlier: impl Iterator<Item = &'a Address>) -> Result<(), Failure> {
+        let own = Vec::from_iter(earlier.flat_map(|address| [address.api_port, address.p2p_port]));
+        let node = self.node(first_node());
+        let mut listeners = Vec::new();
+        for (address, flag) in [
+            (node.api_listen, "--api-port"),
+            (node.p2p_listen, "--p2p-port"),
+        ] {
+            if !own.contains(&address.port()) {
+                listeners.push(service::listen(address, flag)?);
+            }
+        }
+        Ok(())
     }
 
     /// What another computer can keep of it. An IP address stays only if that computer has it.

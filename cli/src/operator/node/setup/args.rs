@@ -45,7 +45,7 @@ pub(crate) struct SetupArgs {
     pub(crate) p2p_port: Option<u16>,
 
     /// Keep the ledger and the office's encrypted keys backed up in this directory, preferably on
-    /// another disk [default in a script: no backup]
+    /// another disk [default in a script: wattle-backup on a plugged-in disk, or at home]
     #[arg(long, value_name = "DIR")]
     pub(crate) backup: Option<PathBuf>,
 

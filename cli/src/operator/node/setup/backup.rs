@@ -8,15 +8,15 @@ use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_client::api::Status;
 use wattle_client::{Outbox, system};
+use wattle_formats::event::SignedEvent;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::registration::NodeId;
 use wattle_words::shown;
 
+use super::mirror::Mirror;
 use super::summary::BackupSummary;
-use super::{Setup, mirror, process, sudo};
-use crate::shared::changes::review::warn;
-use crate::shared::client::restore::replay;
-use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
+use super::{Setup, damage, mirror, process, sudo};
+use crate::shared::client::restore::missing::{self, Missing};
 use crate::shared::exports::backup::Continuous;
 use crate::shared::files::folder;
 use crate::shared::files::settings::{OUTBOX_FOLDER, SETUP_FILE};
@@ -25,8 +25,6 @@ use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::messages;
 
 pub(super) const POSITION_FILE: &str = "backup-position.json";
-/// Lists the office's events that a newer backup lacks.
-const UNSAVED_FILE: &str = "not-restored.txt";
 
 /// How far the park had come at a round. The office saves it before the folder gets it, so the
 /// folder's is greater only if the office's directory is an old copy or the park has moved.
@@ -57,14 +55,14 @@ pub(super) struct Rounds {
 
 impl Position {
     pub(super) fn read(directory: &Path) -> Option<Position> {
-        folder::read_json(&directory.join(POSITION_FILE)).ok()?
+        folder::read_checked_json(&directory.join(POSITION_FILE)).ok()?
     }
 
     pub(super) fn write(self, directory: &Path) -> Result<(), Failure> {
         if Position::read(directory) == Some(self) {
             return Ok(());
         }
-        folder::write_json(&directory.join(POSITION_FILE), &self)
+        folder::write_checked_json(&directory.join(POSITION_FILE), &self)
     }
 }
 
@@ -86,46 +84,35 @@ impl Folder {
     }
 
     pub(super) fn is_ahead_of(&self, office: &Path) -> bool {
-        self.position() > Position::read(office)
+        let own = Position::read(office);
+        // The office's files are no older because this one is damaged.
+        let is_damaged = own.is_none() && office.join(POSITION_FILE).exists();
+        self.position() > own && !is_damaged
     }
 
     /// Brings back the office's files.
     pub(super) fn fetch(&self, office: &Path) -> Result<(), Failure> {
         let newer = self.position().filter(|_| self.is_ahead_of(office));
-        if newer.is_some() {
-            self.report_unsaved_events(office)?;
-        }
+        let unsaved = newer.map(|_| self.unsaved_events(office)).transpose()?;
+        let common = Position::read(office).map_or(0, |own| own.entries);
         mirror::fetch(&self.files, office, newer.is_some())?;
+
+        if let Some(events) = unsaved.filter(|events| !events.is_empty()) {
+            let mut missing = Missing::read(office)?;
+            missing.add(events, common);
+            missing.save()?;
+            missing::warn(&missing.lines()?);
+        }
         newer.map_or(Ok(()), |it| it.write(office))
     }
 
-    /// Lists what the office signed while the park went on elsewhere, and keeps that list. Somebody
-    /// may have entered it again there, so it is not resent.
-    fn report_unsaved_events(&self, office: &Path) -> Result<(), Failure> {
+    /// What the office signed while the park went on elsewhere.
+    fn unsaved_events(&self, office: &Path) -> Result<Vec<SignedEvent>, Failure> {
         let [own, saved] = [office, &self.files].map(|it| it.join(OUTBOX_FOLDER));
         if !own.is_dir() || !saved.is_dir() {
-            return Ok(());
+            return Ok(Vec::new());
         }
-        let events = Outbox::open(&own)?.sent_without(&Outbox::open(&saved)?)?;
-        if events.is_empty() {
-            return Ok(());
-        }
-
-        let genesis = read_genesis(&office.join(GENESIS_FILE))?;
-        let offset = genesis.body().utc_offset_minutes;
-        let lines = Vec::from_iter(events.iter().map(|it| replay::describe(it, offset)));
-        let list = office.join(UNSAVED_FILE);
-        let earlier = folder::read_text(&list).unwrap_or_default();
-        folder::replace(&list, (earlier + &lines.join("\n") + "\n").as_bytes())?;
-
-        warn(&tr!(
-            "the backup lacks {n} entry from this computer, so enter it again if it is missing: {0}"
-                | "the backup lacks {n} entries from this computer, so enter them again if they \
-                   are missing: {0}"
-                    % events.len(),
-            shown::path(&list)
-        ));
-        Ok(())
+        Ok(Outbox::open(&own)?.sent_without(&Outbox::open(&saved)?)?)
     }
 }
 
@@ -136,8 +123,10 @@ impl Setup<'_> {
     }
 
     pub(super) fn folder_at(&self, path: &Path) -> Option<Folder> {
-        let genesis = read_genesis(&self.office.join(GENESIS_FILE)).ok()?;
-        Some(Folder::of(path, &genesis))
+        Some(Folder::of(
+            path,
+            &damage::genesis_in([&self.office, &self.node])?,
+        ))
     }
 
     /// Runs one round now, if the park has a folder. The park works without it, so a failure is
@@ -236,15 +225,12 @@ impl Setup<'_> {
     ) -> Result<(), Failure> {
         // A restore may have marked the folder while the ledger was saved.
         self.check_folder(folder)?;
-        *unencrypted_keys = mirror::copy(&self.office, &folder.files)?;
-        mirror::copy_entry(
-            &self.office.join(SETUP_FILE),
-            &folder.files.join(SETUP_FILE),
-        )?;
-        mirror::copy_entry(
-            &self.node.join(CONFIG_FILE),
-            &folder.files.join(CONFIG_FILE),
-        )?;
+        let mut mirror = Mirror::default();
+        mirror.save_office(&self.office, &folder.files)?;
+        for (directory, name) in [(&self.office, SETUP_FILE), (&self.node, CONFIG_FILE)] {
+            mirror.save(&directory.join(name), &folder.files.join(name))?;
+        }
+        *unencrypted_keys = mirror.unencrypted_keys;
 
         // The keeper and a command may each run a round.
         let _turn = system::lock_directory(&self.node);
@@ -258,6 +244,10 @@ impl Setup<'_> {
         position.write(&folder.files)?;
 
         let _ = sudo::return_files(&folder.files);
-        self.return_files()
+        self.return_files()?;
+        mirror
+            .damaged
+            .first()
+            .map_or(Ok(()), |file| Err(file.failure()))
     }
 }

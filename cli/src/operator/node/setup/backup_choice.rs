@@ -36,10 +36,19 @@ impl Setup<'_> {
             // A script that always names its folder must start the park without that disk too.
             Some(path) if self.is_backup_at(path) => self.create_backup(path).ok(),
             Some(path) => Some(self.create_backup(path)?),
-            None if self.progress.was_backup_offered || !question::is_possible(self.given) => None,
-            None => {
+            None if self.progress.was_backup_offered => None,
+            None if question::is_possible(self.given) => {
                 self.progress.was_backup_offered = true;
-                self.ask_for_backup()
+                let proposed = self.progress.backup.take();
+                self.ask_for_backup(proposed.unwrap_or_else(|| self.proposed_backup()))
+            }
+            None if self.progress.backup.is_some() => None,
+            // A terminal will still ask, because a safer place may be at hand.
+            None => {
+                let created = self.create_backup(&self.proposed_backup());
+                let failed = |failure: Failure| failure.with_subject(&tr!("the backup has failed"));
+                self.progress.backup = created.map_err(|failure| failed(failure).print()).ok();
+                return Ok(true);
             }
         };
         let Some(chosen) = chosen else {
@@ -56,8 +65,7 @@ impl Setup<'_> {
         std::path::absolute(path).is_ok_and(|it| self.progress.backup == Some(it))
     }
 
-    fn ask_for_backup(&self) -> Option<PathBuf> {
-        let proposed = self.proposed_backup();
+    fn ask_for_backup(&self, proposed: PathBuf) -> Option<PathBuf> {
         let disk = proposed.parent().and_then(system::disk_of);
         let prompt = if disk == self.node.ancestors().find_map(system::disk_of) {
             tr!(

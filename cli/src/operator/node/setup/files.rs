@@ -147,7 +147,7 @@ impl Setup<'_> {
 
 /// A node that has served TLS needs this setting to start on loopback without a certificate.
 fn allow_http(config: &Path, is_allowed: bool) -> Result<(), Failure> {
-    let text = folder::read_text(config)?;
+    let text = folder::read_lossy(config)?;
     let is_setting = |line: &str| line.split('=').next().map(str::trim) == Some("allow_http");
     let mut lines = Vec::from_iter(text.lines().filter(|line| !is_setting(line)));
     if is_allowed {

@@ -92,13 +92,14 @@ impl Setup<'_> {
         let mut is_awaited = is_attached || is_unit;
         loop {
             let closing = closed.recv_timeout(FOLLOW_PAUSE).ok();
-            let Some(progress) = Progress::read(&self.office)? else {
-                return Ok(());
-            };
-            self.progress = progress;
+            match Progress::read(&self.office) {
+                Ok(Some(progress)) => self.progress = progress,
+                Ok(None) => return Ok(()),
+                // The round reports the damaged file.
+                Err(_) => {}
+            }
 
             if let Err(failure) = self.check_mark() {
-                self.save_unsealed();
                 return process::stop(&self.node_settings()).and(Err(failure));
             }
             if let Some(_lock) = closing {

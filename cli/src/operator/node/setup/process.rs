@@ -40,6 +40,8 @@ const EXIT_MAX: Duration = Duration::from_secs(5);
 pub(super) struct Node {
     settings: Settings,
     log: PathBuf,
+    /// What the park is restored from if the node's files are damaged.
+    copy: PathBuf,
     /// Its process, if this command started it.
     child: Option<Child>,
     /// Its unit, if this command started that.
@@ -82,11 +84,13 @@ impl Node {
     pub(super) fn start(
         id: NodeId,
         settings: Settings,
+        copy: PathBuf,
         is_attached: bool,
     ) -> Result<Node, Failure> {
         let directory = settings.data_dir()?.to_owned();
         let mut node = Node {
             log: directory.join(LOG_FILE),
+            copy,
             child: None,
             unit: None,
             is_attached: false,
@@ -141,7 +145,13 @@ impl Node {
         let Some(unit) = &self.unit else {
             return Ok(());
         };
-        let checked = unit.check(&self.settings);
+        let checked = unit.check(&self.settings).map_err(|failure| {
+            if units::exit_code().is_some_and(needs_repair) {
+                failure.with_next(self.repair_remedy())
+            } else {
+                failure
+            }
+        });
         check_not_replaced(self.settings.data_dir()?).and(checked)
     }
 
@@ -149,9 +159,9 @@ impl Node {
     pub(super) fn check_running(&mut self) -> Result<(), Failure> {
         check_not_replaced(self.settings.data_dir()?)?;
         let exit = self.child.as_mut().and_then(|it| it.try_wait().ok()?);
-        if exit.is_none() {
+        let Some(exit) = exit else {
             return Ok(());
-        }
+        };
 
         self.child = None;
         check_not_replaced(self.settings.data_dir()?)?;
@@ -160,16 +170,31 @@ impl Node {
             .skip_while(|line| !line.starts_with(FATAL_PREFIX))
             .flat_map(str::split_whitespace);
         let cause = Vec::from_iter(last_words.take(60)).join(" ");
-        Err(Failure::new(
-            Exit::Failure,
-            format!("{} {cause}", tr!("the node has stopped.")).trim(),
+        let next = if exit.code().is_some_and(needs_repair) {
+            self.repair_remedy()
+        } else {
             tr!(
                 "read {}, and repeat this command. If a port is in use, add --api-port or \
                  --p2p-port",
                 shown::path(&self.log)
-            ),
-        ))
+            )
+        };
+        let what = format!("{} {cause}", tr!("the node has stopped."));
+        Err(Failure::new(Exit::Failure, what.trim(), next))
     }
+
+    fn repair_remedy(&self) -> String {
+        tr!(
+            "if you edited that file, correct it. Otherwise check the disk, and restore the park: \
+             wattle setup --restore {}",
+            shown::path(&self.copy)
+        )
+    }
+}
+
+/// Whether a node has exited because of its files (docs/reference/exit-codes.md).
+fn needs_repair(exit_code: i32) -> bool {
+    matches!(exit_code, 3 | 4)
 }
 
 impl Drop for Node {

@@ -48,7 +48,7 @@ use members::{Known, SilentUrl, Survey};
 const STAGING: &str = "restoring";
 /// Holds what an attempt has downloaded or repaired. The next attempt starts without it.
 const SCRATCH: &str = "restoring-copies";
-const NETWORK_KEY: &str = "network.key";
+pub(super) const NETWORK_KEY: &str = "network.key";
 
 struct Restore<'a> {
     args: &'a SetupArgs,

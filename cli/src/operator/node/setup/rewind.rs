@@ -5,13 +5,11 @@
 
 use std::fs::{self, Metadata};
 use std::io::{self, Write as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
 use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_client::export::Backup;
-use wattle_client::export::tail::Tail;
 use wattle_client::{retrying, system};
 use wattle_verify::recovery::Lineage;
 use wattle_words::shown;
@@ -19,16 +17,14 @@ use wattle_words::shown;
 use super::args::SetupArgs;
 use super::backup::Folder;
 use super::{Setup, lock, process, restore};
-use crate::shared::client::park::{NODE_KEY, Park};
+use crate::shared::exports::ledger_copy::HISTORY;
 use crate::shared::exports::verified;
 use crate::shared::files::folder;
 use crate::shared::terminal::failure::{Exit, Failure};
-use crate::shared::terminal::{messages, question};
+use crate::shared::terminal::question;
 
 /// A file in the node's directory that describes itself, in a way that no copy of it does.
 const STAMP_FILE: &str = "original";
-/// The node's own copy of the sealed ledger.
-pub(super) const HISTORY: &str = "history";
 
 /// What a file keeps through a reboot and a remount, unlike the number of its device.
 #[derive(Serialize, Deserialize)]
@@ -116,27 +112,10 @@ impl Setup<'_> {
         marked.is_some_and(|marked| marked.node > self.progress.node)
     }
 
-    /// Saves the running node's unsealed entries beside its history, where a restore on this
-    /// computer finds them. The backup may be unplugged, or belong to a rehearsal by now.
-    pub(super) fn save_unsealed(&self) {
-        let save = || {
-            let first = Backup::read(&self.node.join(HISTORY))?.entries;
-            let settings = self.node_settings();
-            let park = Park::open(&settings).ok()?;
-            let client = park.private_client(park.first_key(&[NODE_KEY]).ok()?);
-
-            let mut leaves = Vec::new();
-            let mut next = first;
-            while next < park.status.tree_size {
-                let page = client.leaves(next, park.status.tree_size - next).ok();
-                leaves.extend(page.filter(|page| !page.is_empty())?);
-                next = first + leaves.len() as u64;
-            }
-            Tail::replace(&self.node, first, leaves).ok()
-        };
-        if !self.progress.is_service && process::is_running(&self.node) {
-            messages::suppressed(save);
-        }
+    /// The backup, or else the node's own history.
+    pub(super) fn restore_source(&self) -> PathBuf {
+        let backup = self.backup_folder().filter(Folder::is_present);
+        backup.map_or_else(|| self.node.join(HISTORY), |folder| folder.path)
     }
 
     fn mark_in(&self, folder: &Folder) -> Option<Failure> {

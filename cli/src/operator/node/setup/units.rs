@@ -134,6 +134,14 @@ impl StartedUnit {
     }
 }
 
+/// The code with which the node's unit has last exited.
+pub(super) fn exit_code() -> Option<i32> {
+    let mut command = Command::new("systemctl");
+    command.args(["show", "--value", "--property=ExecMainStatus", NODE]);
+    let printed = command.stderr(Stdio::null()).output().ok()?.stdout;
+    String::from_utf8_lossy(&printed).trim().parse().ok()
+}
+
 fn unit_failure(reason: &str) -> Failure {
     Failure::new(
         Exit::Failure,

@@ -9,10 +9,11 @@ use wattle_client::export::{BACKUP_PREFIX, Backup};
 use wattle_formats::genesis::Genesis;
 use wattle_words::text::printable;
 
+use crate::operator::node::join::service;
 use crate::operator::node::setup::mirror;
-use crate::operator::node::setup::rewind::HISTORY;
 use crate::shared::changes::review::warn;
 use crate::shared::exports::backup::source::Source;
+use crate::shared::exports::ledger_copy::HISTORY;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::question;
@@ -92,6 +93,8 @@ impl Copies {
         if let Some((node, history)) = node.zip(history)
             && (is_history || Backup::read(&history).is_some())
         {
+            // A node whose log is damaged still has its sealed entries.
+            service::save_unsealed(node);
             let source = Source::of_node(&history, node, &scratch.join(LOCAL));
             copies.add(LOCAL.to_owned(), history, source);
         }

@@ -186,7 +186,7 @@ impl Restore<'_> {
             self.local().map(|local| &local.node),
             self.folder.as_ref().map(|folder| &folder.files),
         ];
-        let read = |path: &Path| folder::read_text(path).ok()?.parse::<toml::Table>().ok();
+        let read = |path: &Path| folder::read_lossy(path).ok()?.parse::<toml::Table>().ok();
         let old = places
             .into_iter()
             .flatten()

@@ -9,7 +9,7 @@ use wattle_words::shown;
 
 use super::Restore;
 use crate::operator::node::setup::mirror::{self, REPLACED_KEYS};
-use crate::operator::node::setup::unlock_file;
+use crate::operator::node::setup::{unlock_file, versions};
 use crate::shared::files::folder;
 use crate::shared::terminal::failure::Failure;
 
@@ -39,10 +39,18 @@ impl Restore<'_> {
         let missing = tr!("{} does not exist", self.office.join(name).display());
         let mut failure = Failure::usage(missing, &next);
         let mut tried = Vec::new();
-        for place in own.into_iter().chain(saved).map(|place| place.join(name)) {
+        let current = own.into_iter().chain(saved).map(|place| place.join(name));
+        let earlier = saved
+            .into_iter()
+            .flat_map(|files| versions::all(files, name));
+        for place in current.chain(earlier.map(|(path, _)| path)) {
             let Some(bytes) = fs::read(&place).ok().filter(|new| !tried.contains(new)) else {
                 continue;
             };
+            // Its intact version follows, and the passphrase should not be doubted first.
+            if saved.is_some_and(|files| versions::original(files, name, &bytes).is_some()) {
+                continue;
+            }
             folder::remove(&file)?;
             folder::write_new(&file, &bytes, true)?;
 
@@ -69,7 +77,10 @@ impl Restore<'_> {
 impl OfficeKey {
     /// Whether the folder has another key of this name, or none.
     pub(super) fn supersedes(&self, files: &Path) -> bool {
-        fs::read(files.join(self.name)).ok() != fs::read(&self.file).ok()
+        let saved = fs::read(files.join(self.name)).unwrap_or_default();
+        let original = versions::original(files, self.name, &saved);
+        let saved = original.map_or(Some(saved), |path| fs::read(path).ok());
+        saved != fs::read(&self.file).ok()
     }
 
     /// Gives it its usual name, and keeps a file that had that name.

@@ -20,7 +20,9 @@ use super::{NETWORK_KEY, Restore, STAGING};
 use crate::operator::node::init::RECORD_FILE;
 use crate::operator::node::members::later_members;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::shared::exports::ledger_copy;
 use crate::shared::files::folder;
+use crate::shared::machines::enrollment::retired::RetiredNode;
 use crate::shared::machines::node_file::NodeFile;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::messages;
@@ -63,6 +65,12 @@ impl Restore<'_> {
 
         let settings = self.office_settings().with_urls(&urls);
         let park = messages::suppressed(|| Park::open(&settings))?;
+        let old = self.local().map(|local| &local.node);
+        if let Some(old) = old.and_then(|node| RetiredNode::open(node, park.genesis.park())) {
+            let running =
+                ledger_copy::LedgerCopy::Running(Box::new(park.private_client(registrar.clone())));
+            old.compare(&running, self.office)?;
+        }
         let lost = self.remove_lost_nodes(&survey.own, registrar, &park)?;
         let mut peers = BTreeMap::from_iter(self.update_roster(&park.client)?.peers());
         peers.retain(|node, _| !lost.contains(&NodeId(*node)));
