@@ -34,7 +34,7 @@ class Reader:
         self.values |= {"from": first_interval, "to": first_interval + 55}
         self.values |= {"interval": first_interval + 8, "year": month[:4]}
 
-    def get(self, path: str, may_be_missing: bool = False) -> str:
+    def get(self, path: str, may_be_missing: bool = False, may_be_damaged: bool = False) -> str:
         def finished() -> str:
             try:
                 with self.opener.open(self.url + path, timeout=DEADLINE_S) as response:
@@ -42,7 +42,10 @@ class Reader:
             except urllib.error.HTTPError as error:
                 if may_be_missing and error.code == 404:
                     return "missing"
-                raise AssertionError(f"{path}: {error.read()[:300]!r}") from error
+                problem = error.read()
+                if may_be_damaged and error.code == 503 and b'"damaged"' in problem:
+                    return ""
+                raise AssertionError(f"{path}: {problem[:300]!r}") from error
             return "" if re.search('"pending":true|id="(pending|preparing)"', body) else body
 
         return str(until(path, finished))
