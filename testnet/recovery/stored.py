@@ -38,7 +38,7 @@ GROUPS = {
     "derived": [
         NODE + kind
         for kind in (
-            *(r"index/[^/]+", r"locks/.*\.state", r"snapshots/.*\.place", r"snapshots/.*\.snapshot"),
+            *(r"index/[^/]+", r"locks/.*\.state", r"snapshots/.*place", r"snapshots/.*snapshot"),
             *("sums/sled/conf", "sums/sled/db", r"sums/sled/snap\..*", "sums/state"),
             *(rf"backup-\w+\.{it}" for it in ("destination", "position", "progress", "state")),
             *("backed-up", "backup-reports/service", "unsealed"),
@@ -82,7 +82,7 @@ class Flip:
 
     def apply(self) -> None:
         """Changes the file in place, as a disk would."""
-        print(f"  {str(self.path).split('/campus/')[-1]}: byte {self.offset} ^ {self.mask}", flush=True)
+        print(f"  {self.path}: byte {self.offset} ^ {self.mask}", flush=True)
         with open(self.path, "r+b") as file:
             file.seek(self.offset)
             byte = file.read(1)[0]
