@@ -114,7 +114,9 @@ class DamagedPark:
         elif command := re.search(r"wattle (setup --restore \S+)$", remedy):
             self.stop()
             self.run(f"{command[1]} --yes")
-        elif re.search("wattle (registrar key add|key new)", remedy) and who == "tenant":
+        elif key := re.search(r"registrar to add the key (\w+)$", remedy):
+            self.run(f"registrar key add {key[1]} --tenant shop")
+        elif "wattle key new" in remedy and who == "tenant":
             self.give_tenant_a_key()
         elif command := re.search(r"wattle ((?:(?! again)[^;,])+)( again)?$", remedy):
             self.run(command[1], who)

@@ -314,9 +314,11 @@ fn corrupt_index_file_stops_merging_but_not_indexing() {
     assert!(index.files().is_damaged());
     index.files().rebuild(&mut history.full_files()).unwrap();
     check(&index, &log, size);
-    drop(index);
-    let mut index = Index::open(&index_folder, &history).unwrap();
-    wait_for_runs(&mut index, 2);
+
+    // The next file is merged with the seven before it.
+    let size = size + SEGMENT_LEAVES;
+    grow(&mut history, &mut index, &log, size);
+    wait_for_runs(&mut index, 3);
     check(&index, &log, size);
 }
 

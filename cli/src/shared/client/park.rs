@@ -390,7 +390,7 @@ impl<'a> Park<'a> {
         }
         self.key_status(key)
             .map(|status| status.role)
-            .map_err(|error| unknown_key(key, error))
+            .map_err(|error| unknown_key(key, error, self.settings))
     }
 
     fn key_status(&self, key: &PublicKey) -> Result<KeyStatus, ClientError> {
@@ -422,7 +422,11 @@ impl<'a> Park<'a> {
             Err(SendError::Outbox(OutboxError::Client(ClientError::Problem(problem))))
                 if problem.status == 404 =>
             {
-                Err(unknown_key(&key.public(), ClientError::Problem(problem)))
+                Err(unknown_key(
+                    &key.public(),
+                    ClientError::Problem(problem),
+                    self.settings,
+                ))
             }
             Err(error) if error.refusal().is_none() && !self.holds(key, &action) => {
                 Err(unsaved(error))
@@ -730,12 +734,15 @@ fn print_progress(progress: &Progress<'_>, again: &str) {
     }
 }
 
-pub(super) fn unknown_key(key: &PublicKey, error: ClientError) -> Failure {
+pub(super) fn unknown_key(key: &PublicKey, error: ClientError, settings: &Settings) -> Failure {
     match error {
         ClientError::Problem(problem) if problem.status == 404 => {
             let unknown = Rejection::UnknownKey;
-            Failure::refusal(unknown.code(), unknown.name(), unknown.sentence())
-                .with_next(tr!("ask the park's registrar to add the key {}", key))
+            let mut next = tr!("ask the park's registrar to add the key {}", key);
+            if let Some(repair) = settings.data_dir().ok().and_then(secret::repair_remedy) {
+                next = tr!("{0}; {1}", next, repair);
+            }
+            Failure::refusal(unknown.code(), unknown.name(), unknown.sentence()).with_next(next)
         }
         other => other.into(),
     }

@@ -62,7 +62,7 @@ impl Park<'_> {
         Err(match self.client.key(&public) {
             Ok(status) if status.revoked.is_some() => Rejection::KeyRevoked.into(),
             Ok(_) => denied.into(),
-            Err(error) => unknown_key(&public, error),
+            Err(error) => unknown_key(&public, error, self.settings),
         })
     }
 

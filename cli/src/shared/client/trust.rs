@@ -9,6 +9,7 @@ use wattle_client::{Client, Trust, durable};
 use wattle_formats::genesis::Genesis;
 
 use crate::shared::files::folder;
+use crate::shared::files::settings::SETUP_FILE;
 use crate::shared::terminal::failure::{Exit, Failure};
 
 /// The genesis of the park that a data directory is pinned to.
@@ -63,7 +64,11 @@ pub(crate) fn pin(path: &Path, genesis: Genesis) -> Result<Genesis, Failure> {
 pub(crate) fn read_genesis(path: &Path) -> Result<Genesis, Failure> {
     let bytes = folder::read(path)?;
     Genesis::parse(&bytes).map_err(|error| {
-        let next = tr!("get a new copy of the `genesis` file from the park's administrator");
+        let next = if path.with_file_name(SETUP_FILE).exists() {
+            tr!("check the disk, and repair it with: wattle setup")
+        } else {
+            tr!("get a new copy of the `genesis` file from the park's administrator")
+        };
         let mut failure = Failure::of(Exit::Failure, &error, next);
         if let Failure::Described(told) = &mut failure {
             let what = tr!("invalid genesis file {}", path.display());

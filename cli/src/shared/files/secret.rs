@@ -16,7 +16,7 @@ use wattle_words::text::printable;
 use zeroize::Zeroizing;
 
 use crate::shared::files::folder;
-use crate::shared::files::settings::Settings;
+use crate::shared::files::settings::{SETUP_FILE, Settings};
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::{messages, question};
 
@@ -109,7 +109,15 @@ pub(crate) fn read_key(settings: &Settings, path: &Path) -> Result<SigningKey, F
         return Ok(key);
     }
     let passphrase = of_key(settings, path)?;
-    let key = keyfile::read(path, passphrase.as_ref().map(|text| text.as_str()))?;
+    let key = keyfile::read(path, passphrase.as_ref().map(|text| text.as_str()));
+    let key = key.map_err(
+        |error| match (&error, path.parent().and_then(repair_remedy)) {
+            (KeyFileError::WrongPassphrase { .. } | KeyFileError::NotAKey { .. }, Some(next)) => {
+                Failure::from(error).with_next(next)
+            }
+            _ => error.into(),
+        },
+    )?;
     if passphrase.is_some() && settings.passphrase_file.is_none() {
         LAST_PASSPHRASE.set(passphrase);
     }
@@ -117,6 +125,14 @@ pub(crate) fn read_key(settings: &Settings, path: &Path) -> Result<SigningKey, F
         settings.unlocked.get_or_init(|| (hash, key.clone()));
     }
     Ok(key)
+}
+
+/// The next step if setup backs up this directory's keys. Damage looks like another passphrase or
+/// another key.
+pub(crate) fn repair_remedy(directory: &Path) -> Option<String> {
+    directory.join(SETUP_FILE).exists().then(|| {
+        tr!("if this key used to work, its file may be damaged. Repair it with: wattle setup")
+    })
 }
 
 /// The passphrase of a key file, or `None` if the file is not encrypted.

@@ -362,6 +362,14 @@ impl Address {
     /// Fails if a port is in use, before anything is stopped or saved. The park's own node may hold
     /// those of its `earlier` addresses.
     fn check_ports<'a>(&self, earlier: impl Iterator<Item = &'a Address>) -> Result<(), Failure> {
+        if self.api_port == self.p2p_port {
+            let what = tr!("the API and the peers cannot share port {}", self.api_port);
+            return Err(Failure::usage(
+                what,
+                tr!("choose another --api-port or --p2p-port"),
+            ));
+        }
+
         let own = Vec::from_iter(earlier.flat_map(|address| [address.api_port, address.p2p_port]));
         let node = self.node(first_node());
         let mut listeners = Vec::new();

@@ -22,10 +22,12 @@ use crate::shared::changes::review::warn;
 use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
 use crate::shared::files::folder;
 use crate::shared::files::settings::SETUP_FILE;
+use crate::shared::machines::node_config::CONFIG_FILE;
 use crate::shared::terminal::failure::{Exit, Failure};
 
 /// Holds the damaged files that were replaced.
 const DAMAGED: &str = "damaged";
+const EDITED: [&str; 2] = ["accounting.toml", CONFIG_FILE];
 
 pub(super) struct DamagedFile {
     pub(super) path: PathBuf,
@@ -58,10 +60,16 @@ pub(super) fn is_sound(path: &Path, bytes: &[u8]) -> bool {
         _ if name.starts_with("policy") => Policy::from_file(bytes).is_ok(),
         GENESIS_FILE => Genesis::parse(bytes).is_ok(),
         _ if name == NETWORK_KEY => text.is_ok_and(|text| text.trim().parse::<Hash>().is_ok()),
-        display_name::FILE => saved_text::decode(bytes.to_vec()).is_ok(),
+        display_name::FILE => {
+            display_name::parse(&saved_text::lossy(bytes)).is_some() && is_text(bytes)
+        }
         "json" => checked::from_json::<serde_json::Value>(bytes).is_ok(),
-        "toml" if name.starts_with("login") && saved_text::decode(bytes.to_vec()).is_err() => false,
-        "toml" => saved_text::lossy(bytes).parse::<toml::Table>().is_ok(),
+        "toml" => {
+            let table = saved_text::lossy(bytes).parse::<toml::Table>();
+            let is_whole =
+                |table: toml::Table| !table.to_string().contains(char::REPLACEMENT_CHARACTER);
+            !bytes.is_empty() && table.is_ok_and(is_whole)
+        }
         "event" => {
             // It is in `outbox` or below it.
             let park = genesis_in(path.ancestors().skip(2).take(2)).map(|genesis| genesis.park());
@@ -71,6 +79,11 @@ pub(super) fn is_sound(path: &Path, bytes: &[u8]) -> bool {
         }
         _ => true,
     }
+}
+
+/// Whether a person may have written these bytes.
+fn is_text(bytes: &[u8]) -> bool {
+    !bytes.is_empty() && saved_text::decode(bytes.to_vec()).is_ok()
 }
 
 /// The first intact genesis in these directories.
@@ -115,13 +128,9 @@ pub(super) fn repair(office: &Path, restored: Option<&Path>) -> Result<(), Failu
 
     let node = office.join(NODE_FOLDER);
     for (directory, other) in [(office, &*node), (&*node, office)] {
-        // A file that people edit may only have a mistake, which its reader reports.
+        let own = [SETUP_FILE, CONFIG_FILE, NETWORK_KEY];
         let names = mirror::names(directory)?.into_iter();
-        let names = names
-            .filter(|name| name != "accounting.toml")
-            .filter(|name| {
-                mirror::is_saved(name) || [SETUP_FILE, NETWORK_KEY].contains(&name.as_str())
-            });
+        let names = names.filter(|name| mirror::is_saved(name) || own.contains(&name.as_str()));
         for name in names {
             let path = directory.join(&name);
             let Ok(bytes) = fs::read(&path) else {
@@ -130,7 +139,9 @@ pub(super) fn repair(office: &Path, restored: Option<&Path>) -> Result<(), Failu
             let original = files
                 .as_ref()
                 .and_then(|files| versions::original(files, &name, &bytes));
-            if is_sound(&path, &bytes) && original.is_none() {
+            // A file that people edit may only have a mistake, which its reader reports.
+            let is_edited = EDITED.contains(&name.as_str()) && is_text(&bytes);
+            if is_edited || is_sound(&path, &bytes) && original.is_none() {
                 continue;
             }
 

@@ -141,7 +141,7 @@ impl Source {
 
     fn warn_of_repair(&self, from: &Path) {
         warn(&tr!(
-            "{0} is incomplete, as a directory is while it is synchronized, so its last complete \
+            "{0} is damaged, or is still being synchronized, so its last complete \
              round is used, which ends at {1}",
             from.display(),
             self.end_text()

@@ -15,7 +15,7 @@ use crate::shared::changes::review::warn;
 use crate::shared::exports::backup::source::Source;
 use crate::shared::exports::ledger_copy::HISTORY;
 use crate::shared::files::settings::Settings;
-use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::question;
 
 /// The name of the copy that this computer's node has.
@@ -121,7 +121,17 @@ impl Copies {
         if self.verified.is_empty()
             && let Some(damaged) = self.damaged.pop()
         {
-            return Err(damaged.failure);
+            let subject = tr!("the copy {} cannot be restored", printable(&damaged.name));
+            let next = tr!(
+                "keep it, and check its disk. Give --restore another backup, a node's history/ or \
+                 a full export"
+            );
+            return Err(match &damaged.failure {
+                Failure::Described(told) if told.exit == Exit::Verification => {
+                    damaged.failure.with_subject(&subject).with_next(next)
+                }
+                _ => damaged.failure,
+            });
         }
         Ok(())
     }
