@@ -122,7 +122,7 @@ impl<'a> PolicyFiles<'a> {
             ),
             Relation::Replaced => (
                 tr!("a restore has replaced this export's history"),
-                tr!("download the export again"),
+                tr!("keep it, and request an export of the restored park"),
             ),
             Relation::Untrusted | Relation::Damaged => (
                 tr!("the record of an earlier verification cannot be used"),
