@@ -157,7 +157,10 @@ test("a regulator downloads the ledger and prints the same monthly reports as th
     const month = await page.inputValue("#month");
     const flags = ["--lang", language, "--policy", policy, "--month", month];
     const run = (...words) =>
-      execFileSync(WATTLE, [...words, ...flags, ...newComputer()], { encoding: "utf8", stdio: "pipe" });
+      execFileSync(WATTLE, [...words, ...flags, ...newComputer()], {
+        encoding: "utf8",
+        stdio: "pipe",
+      });
     const report = (...words) => run(...words, "--export", file, "--format", "html");
     const signed = join(data, `signed-${language}.html`);
     run("verify", file, "--report", signed);

@@ -8,13 +8,16 @@ use wattle_formats::hash::sha256;
 
 const FIELD: &str = ",\"checksum\":";
 
-/// The text of a struct that has at least one field.
+/// The text of a struct or a map.
 ///
 /// # Errors
 /// If it does not serialize.
 pub fn to_json(value: &impl Serialize) -> io::Result<Vec<u8>> {
     let text = serde_json::to_string(value)?;
-    let fields = text.strip_suffix('}').expect("a struct is an object");
+    let fields = text.strip_suffix('}').expect("it is an object");
+    if fields == "{" {
+        return Ok(text.into_bytes());
+    }
     Ok(format!("{fields}{FIELD}{}", ending(fields)).into_bytes())
 }
 

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use wattle_formats::registration::NodeId;
 
 use crate::api::NodeAddress;
-use crate::{Client, durable};
+use crate::{Client, checked, durable};
 
 const FILE: &str = "nodes.json";
 /// In a node's data directory, the addresses that its operator has stated.
@@ -30,7 +30,7 @@ struct Endpoints {
 impl Roster {
     /// The copy in a data directory. A missing or damaged one is empty.
     pub fn read(directory: &Path) -> Roster {
-        serde_json::from_slice(&std::fs::read(directory.join(FILE)).unwrap_or_default())
+        checked::from_json(&std::fs::read(directory.join(FILE)).unwrap_or_default())
             .unwrap_or_default()
     }
 
@@ -39,7 +39,7 @@ impl Roster {
     /// # Errors
     /// If the file cannot be written.
     pub fn write(&self, directory: &Path) -> io::Result<()> {
-        durable::replace(&directory.join(FILE), &serde_json::to_vec_pretty(self)?)
+        durable::replace(&directory.join(FILE), &checked::to_json(self)?)
     }
 
     /// The responding node's address list, if it differs from this one. Responses that are stale or

@@ -65,6 +65,8 @@ struct Setup<'a> {
     keeper: Option<Child>,
     /// The tenants whose phones have lost their access during this command.
     uninvited: BTreeSet<ParticipantId>,
+    /// Where the backup was before this command.
+    earlier_backup: Option<PathBuf>,
     given: &'a Settings,
     runner: Runner<'a>,
     is_verbose: bool,
@@ -83,6 +85,7 @@ pub(crate) fn run(
     let setup = |progress: Progress| Setup {
         node: progress.node_directory(&office),
         address: progress.address.clone(),
+        earlier_backup: progress.backup.clone(),
         progress,
         office: office.clone(),
         keeper: None,
@@ -154,7 +157,6 @@ impl Setup<'_> {
         is_attended: bool,
         output: &mut Output<'_>,
     ) -> Result<(), Failure> {
-        let earlier_backup = self.progress.backup.clone();
         let is_backup_chosen = self.choose_backup(args.backup.as_deref())?;
         self.offer_restore(args)?;
         let has_new_keys = !self.progress.has_defaults || args.forgot_passphrase.is_some();
@@ -206,7 +208,7 @@ impl Setup<'_> {
             .as_ref()
             .is_some_and(|backup| !backup.is_current)
         {
-            self.return_to_backup(earlier_backup)?;
+            self.return_to_backup()?;
         }
         output.print(&summary, |writer| summary.write(writer))?;
         // Until its ID is printed, a repeated command continues the restore.
@@ -238,8 +240,9 @@ impl Setup<'_> {
         self.check_mark().and(ended)
     }
 
-    /// Fails if a folder that does not work was to replace `earlier`, which the park then keeps.
-    fn return_to_backup(&mut self, earlier: Option<PathBuf>) -> Result<(), Failure> {
+    /// Fails if a folder that does not work was to replace the earlier one, which then stays.
+    fn return_to_backup(&mut self) -> Result<(), Failure> {
+        let earlier = self.earlier_backup.clone();
         let Some(earlier) = earlier.filter(|path| !self.is_backup_at(path)) else {
             return Ok(());
         };

@@ -17,6 +17,7 @@ use wattle_words::shown;
 use super::args::SetupArgs;
 use super::backup::Folder;
 use super::{Setup, lock, process, restore};
+use crate::shared::exports::backup::backups_in;
 use crate::shared::exports::ledger_copy::HISTORY;
 use crate::shared::exports::verified;
 use crate::shared::files::folder;
@@ -112,10 +113,13 @@ impl Setup<'_> {
         marked.is_some_and(|marked| marked.node > self.progress.node)
     }
 
-    /// The backup, or else the node's own history.
+    /// The backup, or the earlier one while a new one is empty, or else the node's own history.
     pub(super) fn restore_source(&self) -> PathBuf {
-        let backup = self.backup_folder().filter(Folder::is_present);
-        backup.map_or_else(|| self.node.join(HISTORY), |folder| folder.path)
+        let mut backups = self.progress.backup.iter().chain(&self.earlier_backup);
+        let has_ledger =
+            |path: &&PathBuf| path.join("checkpoint").exists() || !backups_in(path).is_empty();
+        let backup = backups.find(has_ledger).cloned();
+        backup.unwrap_or_else(|| self.node.join(HISTORY))
     }
 
     fn mark_in(&self, folder: &Folder) -> Option<Failure> {
