@@ -40,7 +40,8 @@ use wattle_client::system;
 use wattle_words::language::{self, Language};
 
 use crate::command_line::{Args, Command, dispatch, expansion};
-use crate::shared::files::settings::{SETUP_FILE, Settings};
+use crate::shared::files::folder::SETUP_FILE;
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 

@@ -22,6 +22,7 @@ OUTBOX = [
     r"outbox/sent/\w+/\d+",
     r"outbox/sent/\w+/handled",
     "outbox/restored",
+    "outbox/discarded/.*",
     r"outbox/unreported/.*\.event",
 ]
 CLIENT = ["genesis", "login.toml", "nodes.json", "trust.json", r"receipts/.*", *OUTBOX]

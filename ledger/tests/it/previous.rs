@@ -194,9 +194,9 @@ fn accepted_restore_replaces_the_remembered_history() {
     let id = offer.policy(None).unwrap_err().id;
     let accepted = offer.policy(Some(id)).unwrap();
     let expected = (Intact::Yes, Some(Relation::Restored));
-    assert_eq!(computer.verify(&restored, &accepted), expected);
+    assert_eq!(computer.verify(&restored, accepted), expected);
     let expected = (Intact::Yes, Some(Relation::Same));
-    assert_eq!(computer.verify(&restored, &accepted), expected);
+    assert_eq!(computer.verify(&restored, accepted), expected);
     assert_eq!(
         computer.verify(&honest(LAST), &policy).0,
         Intact::CannotTell

@@ -141,7 +141,12 @@ impl Writer {
         while let Some(from) = self.mergeable() {
             match self.merge(from) {
                 Ok(merged) => report(merged),
-                // The scrub rebuilds that run, and a later segment resumes the merging.
+                // The scrub rebuilds that run, perhaps already, and a later segment resumes this.
+                Err(IndexError::File { source, .. })
+                    if source.kind() == io::ErrorKind::InvalidData =>
+                {
+                    break;
+                }
                 Err(_) if self.runs[from..].iter().any(|run| run.is_damaged()) => break,
                 Err(error) => return Err(error),
             }

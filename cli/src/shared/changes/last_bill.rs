@@ -16,8 +16,8 @@ use wattle_words::amount;
 
 use crate::shared::changes::review::{Consent, Gate};
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
-use crate::shared::files::folder;
-use crate::shared::files::settings::{SETUP_FILE, Settings};
+use crate::shared::files::folder::{self, SETUP_FILE};
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::question;

@@ -8,8 +8,7 @@ use wattle_client::trust::TrustError;
 use wattle_client::{Client, Trust, durable};
 use wattle_formats::genesis::Genesis;
 
-use crate::shared::files::folder;
-use crate::shared::files::settings::SETUP_FILE;
+use crate::shared::files::folder::{self, SETUP_FILE};
 use crate::shared::terminal::failure::{Exit, Failure};
 
 /// The genesis of the park that a data directory is pinned to.

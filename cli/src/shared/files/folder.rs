@@ -14,6 +14,9 @@ use wattle_reports::sheet::Sheet;
 
 use crate::shared::terminal::failure::{Exit, Failure};
 
+/// The answers of `wattle setup`, which mark a data directory that has its own node.
+pub(crate) const SETUP_FILE: &str = "setup.json";
+
 /// The size limit for a policy, settings or evidence file, about fifty times their usual size.
 const FILE_BYTES_MAX: u64 = 1 << 24;
 

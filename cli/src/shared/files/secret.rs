@@ -15,8 +15,8 @@ use wattle_formats::keys::SigningKey;
 use wattle_words::text::printable;
 use zeroize::Zeroizing;
 
-use crate::shared::files::folder;
-use crate::shared::files::settings::{SETUP_FILE, Settings};
+use crate::shared::files::folder::{self, SETUP_FILE};
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::{messages, question};
 

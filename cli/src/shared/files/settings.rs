@@ -22,9 +22,6 @@ use crate::shared::terminal::language::Language;
 /// The folder of signed events that have no outcome yet.
 pub(crate) const OUTBOX_FOLDER: &str = "outbox";
 
-/// The answers of `wattle setup`, which mark a data directory that has its own node.
-pub(crate) const SETUP_FILE: &str = "setup.json";
-
 /// Options accepted by every command.
 #[derive(Debug, Clone, Default, ClapArgs)]
 #[command(next_help_heading = "Global options")]

@@ -23,8 +23,8 @@ use crate::operator::node::join::service::{self, SERVICE_DIR};
 use crate::shared::changes::review::warn;
 use crate::shared::client::park::REGISTRAR_KEY;
 use crate::shared::client::trust::GENESIS_FILE;
-use crate::shared::files::folder;
-use crate::shared::files::settings::{SETUP_FILE, Settings};
+use crate::shared::files::folder::{self, SETUP_FILE};
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::question;
 

@@ -20,8 +20,7 @@ use super::{mirror, versions};
 use crate::operator::node::join::service::SERVICE_DIR;
 use crate::shared::changes::review::warn;
 use crate::shared::client::trust::{GENESIS_FILE, read_genesis};
-use crate::shared::files::folder;
-use crate::shared::files::settings::SETUP_FILE;
+use crate::shared::files::folder::{self, SETUP_FILE};
 use crate::shared::machines::node_config::CONFIG_FILE;
 use crate::shared::terminal::failure::{Exit, Failure};
 
@@ -83,7 +82,7 @@ pub(super) fn is_sound(path: &Path, bytes: &[u8]) -> bool {
 
 /// Whether a person may have written these bytes.
 fn is_text(bytes: &[u8]) -> bool {
-    !bytes.is_empty() && saved_text::decode(bytes.to_vec()).is_ok()
+    !bytes.is_empty() && saved_text::decode(bytes).is_ok()
 }
 
 /// The first intact genesis in these directories.

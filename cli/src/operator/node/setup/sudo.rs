@@ -24,8 +24,8 @@ use crate::operator::node::join::directory;
 use crate::operator::node::join::service::{self, SERVICE_DIR};
 use crate::shared::client::trust::GENESIS_FILE;
 use crate::shared::exports::backup::backups_in;
-use crate::shared::files::folder;
-use crate::shared::files::settings::{SETUP_FILE, Settings};
+use crate::shared::files::folder::{self, SETUP_FILE};
+use crate::shared::files::settings::Settings;
 use crate::shared::machines::node_config::CONFIG_FILE;
 use crate::shared::terminal::failure::{Exit, Failure};
 

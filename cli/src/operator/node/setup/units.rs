@@ -17,8 +17,8 @@ use super::Setup;
 use super::process::FATAL_PREFIX;
 use crate::operator::node::join::service;
 use crate::shared::changes::review::warn;
-use crate::shared::files::folder;
-use crate::shared::files::settings::{SETUP_FILE, Settings};
+use crate::shared::files::folder::{self, SETUP_FILE};
+use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::question;
 
