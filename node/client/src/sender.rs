@@ -87,9 +87,9 @@ pub enum SendError {
     /// The park has lost events that it had confirmed, and they cannot simply be sent again.
     #[error("{}", tr!("the park has lost this key's submissions {0} to {1}, although it had confirmed them", first, last))]
     Lost {
-        /// The first one's sequence number.
+        /// The sequence number of the first lost event.
         first: u64,
-        /// The last one's.
+        /// The sequence number of the last lost event.
         last: u64,
     },
     /// The receipt cannot be saved.
