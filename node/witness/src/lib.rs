@@ -8,7 +8,7 @@
 //! - [`config`]: the configuration file, and the policies of the logs
 //! - [`store`]: each log's persistent state, locked by one process
 //! - [`witness`]: request handling, with the time as an argument
-//! - [`server`]: a threaded HTTP server; [`request`]: request parsing with size and time limits
+//! - [`server`]: the HTTP routes, with limits on size and time
 //! - [`pace`]: rate limiting
 //! - [`reload`]: reloads policies at run time
 //!
@@ -37,7 +37,6 @@
 pub mod config;
 pub mod pace;
 pub mod reload;
-pub mod request;
 pub mod server;
 pub mod store;
 pub mod witness;

@@ -1,30 +1,44 @@
-//! The witness's HTTP server, with one thread for each of its few connections.
+//! The witness's HTTP server.
 
-use std::io::{self, Read as _, Write as _};
-use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
+use std::convert::Infallible;
+use std::io;
+use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use crate::request::{Reader, Request, RequestError};
-use crate::witness::{Answer, Witness, log_line};
+use axum::body::to_bytes;
+use axum::extract::{Path, Request, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{get, post};
+use axum::serve::Listener;
+use axum::{Json, Router};
+use hyper::server::conn::http1;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::service::TowerToHyperService;
+use tokio::net::TcpListener;
+use tokio::runtime::{self, Runtime};
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+use wattle_formats::log::witness::REQUEST_BYTES_MAX;
+
+use crate::witness::{Answer, Witness};
 
 /// Connections at a time; a further one is closed at once.
 const CONNECTIONS_MAX: usize = 64;
-/// A connection is closed after this many requests, so that other clients get a slot.
-const REQUESTS_PER_CONNECTION_MAX: usize = 1_000;
-/// The timeout for writing a response.
-const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The most bytes drained after a rejected request. A client that sends more may lose the response.
-const DRAIN_BYTES_MAX: usize = 256 * 1024;
-/// The timeout for each read while draining.
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
-/// The delay after a failed accept, which usually means too many open files.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+/// The maximum size of a request's line and headers. A larger request gets 431.
+const HEAD_BYTES_MAX: usize = 8 * 1024;
+/// The most headers in a request.
+const HEADERS_MAX: usize = 64;
+/// The time allowed for a request's headers, including the wait for them, and again for its body.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+/// After this time, a connection finishes its response and closes, so that others get its slot.
+const CONNECTION_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A witness that listens.
 pub struct Server {
-    listener: TcpListener,
+    runtime: Runtime,
+    listener: std::net::TcpListener,
     witness: Arc<Witness>,
 }
 
@@ -34,8 +48,13 @@ impl Server {
     /// # Errors
     /// If the address cannot be used.
     pub fn bind(address: SocketAddr, witness: Witness) -> io::Result<Server> {
+        let listener = std::net::TcpListener::bind(address)?;
+        listener.set_nonblocking(true)?;
         Ok(Server {
-            listener: TcpListener::bind(address)?,
+            runtime: runtime::Builder::new_current_thread()
+                .enable_all()
+                .build()?,
+            listener,
             witness: Arc::new(witness),
         })
     }
@@ -55,134 +74,86 @@ impl Server {
 
     /// Serves until the process exits, which is safe at any time because every cosigned checkpoint
     /// is already on disk.
-    pub fn run(&self) -> ! {
-        let open = Arc::new(AtomicUsize::new(0));
-        loop {
-            let stream = match self.listener.accept() {
-                Ok((stream, _)) => stream,
-                Err(error) => {
-                    log_line(format_args!("cannot accept a connection: {error}"));
-                    std::thread::sleep(ACCEPT_PAUSE);
-                    continue;
-                }
-            };
-            if open.load(Ordering::Acquire) >= CONNECTIONS_MAX {
-                continue;
-            }
-            open.fetch_add(1, Ordering::AcqRel);
-            let place = ConnectionSlot(Arc::clone(&open));
-            let witness = Arc::clone(&self.witness);
-            let started = std::thread::Builder::new()
-                .name("witness".to_owned())
-                .spawn(move || {
-                    let _place = place;
-                    // An error means that the client disconnected or timed out.
-                    let _ = serve(stream, &witness);
-                });
-            if let Err(error) = started {
-                log_line(format_args!("cannot serve a connection: {error}"));
-            }
-        }
+    pub fn run(self) -> ! {
+        match self.runtime.block_on(serve(self.listener, self.witness)) {}
     }
 }
 
-/// A connection slot, which is released however its thread ends.
-struct ConnectionSlot(Arc<AtomicUsize>);
+async fn serve(listener: std::net::TcpListener, witness: Arc<Witness>) -> Infallible {
+    let mut listener = TcpListener::from_std(listener).expect("the runtime has an I/O driver");
+    let service = TowerToHyperService::new(router(witness));
+    let slots = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    let mut builder = http1::Builder::new();
+    builder
+        .timer(TokioTimer::new())
+        .title_case_headers(true)
+        .header_read_timeout(REQUEST_TIMEOUT)
+        .max_buf_size(HEAD_BYTES_MAX)
+        .max_headers(HEADERS_MAX);
 
-impl Drop for ConnectionSlot {
-    fn drop(&mut self) {
-        self.0.fetch_sub(1, Ordering::AcqRel);
-    }
-}
-
-fn serve(mut stream: TcpStream, witness: &Witness) -> io::Result<()> {
-    stream.set_nodelay(true)?;
-    stream.set_write_timeout(Some(WRITE_TIMEOUT))?;
-    let mut reader = Reader::default();
-    for number in 1..=REQUESTS_PER_CONNECTION_MAX {
-        let request = match reader.next(&mut stream) {
-            Ok(request) => request,
-            Err(RequestError::Refused { status, reason }) => {
-                write(&mut stream, &Answer::text(status, reason), true, true)?;
-                return drain(stream);
-            }
-            Err(_) => return Ok(()),
+    loop {
+        let (stream, _) = Listener::accept(&mut listener).await;
+        let Ok(slot) = Arc::clone(&slots).try_acquire_owned() else {
+            continue;
         };
-        let close = request.close || number == REQUESTS_PER_CONNECTION_MAX;
-        let answer = answer(witness, &request);
-        write(&mut stream, &answer, close, request.method != "HEAD")?;
-        if close {
-            break;
-        }
-    }
-    Ok(())
-}
-
-fn answer(witness: &Witness, request: &Request) -> Answer {
-    let log = || request.path.strip_prefix('/')?.strip_suffix("/checkpoint");
-    match (request.method.as_str(), request.path.as_str()) {
-        ("POST", "/add-checkpoint") => witness.add_checkpoint(&request.body, now()),
-        ("GET" | "HEAD", "/v1/witness") => Answer {
-            status: 200,
-            content_type: "application/json",
-            body: serde_json::to_vec(&witness.status()).expect("a status is plain JSON"),
-        },
-        ("GET" | "HEAD", _) if log().is_some() => witness.checkpoint(log().unwrap_or_default()),
-        (_, "/add-checkpoint" | "/v1/witness") => Answer::text(405, "method not allowed"),
-        _ => Answer::text(
-            404,
-            "not found; use /add-checkpoint, /<log>/checkpoint or /v1/witness",
-        ),
+        let mut connection =
+            Box::pin(builder.serve_connection(TokioIo::new(stream), service.clone()));
+        tokio::spawn(async move {
+            // An error of the connection only means that its client has gone.
+            if timeout(CONNECTION_TIMEOUT, &mut connection).await.is_err() {
+                connection.as_mut().graceful_shutdown();
+                let _ = timeout(REQUEST_TIMEOUT, connection).await;
+            }
+            drop(slot);
+        });
     }
 }
 
-fn write(stream: &mut TcpStream, answer: &Answer, close: bool, body: bool) -> io::Result<()> {
-    let reason = match answer.status {
-        200 => "OK",
-        400 => "Bad Request",
-        403 => "Forbidden",
-        404 => "Not Found",
-        405 => "Method Not Allowed",
-        409 => "Conflict",
-        411 => "Length Required",
-        413 => "Content Too Large",
-        422 => "Unprocessable Content",
-        429 => "Too Many Requests",
-        431 => "Request Header Fields Too Large",
-        _ => "Internal Server Error",
-    };
-    let connection = if close { "Connection: close\r\n" } else { "" };
-    let mut bytes = format!(
-        "HTTP/1.1 {} {reason}\r\nContent-Type: {}\r\nContent-Length: {}\r\n{connection}\r\n",
-        answer.status,
-        answer.content_type,
-        answer.body.len()
+fn router(witness: Arc<Witness>) -> Router {
+    type Shared = State<Arc<Witness>>;
+    let status = async |State(witness): Shared| Json(witness.status());
+    let checkpoint =
+        async |State(witness): Shared, Path(log): Path<String>| witness.checkpoint(&log);
+    let advice = "not found; use /add-checkpoint, /<log>/checkpoint or /v1/witness";
+
+    Router::new()
+        .route("/add-checkpoint", post(add_checkpoint))
+        .route("/v1/witness", get(status))
+        .route("/{log}/checkpoint", get(checkpoint))
+        .method_not_allowed_fallback(async || Answer::text(405, "method not allowed"))
+        .fallback(move || async move { Answer::text(404, advice) })
+        .with_state(witness)
+}
+
+async fn add_checkpoint(State(witness): State<Arc<Witness>>, request: Request) -> Answer {
+    let body = match timeout(
+        REQUEST_TIMEOUT,
+        to_bytes(request.into_body(), REQUEST_BYTES_MAX),
     )
-    .into_bytes();
-    if body {
-        bytes.extend_from_slice(&answer.body);
-    }
-    stream.write_all(&bytes)
+    .await
+    {
+        Ok(Ok(body)) => body,
+        Ok(Err(_)) => return Answer::text(413, "the request body is too large or incomplete"),
+        Err(_) => return Answer::text(408, "the request body took too long"),
+    };
+
+    // A clock before 1970 counts as 0.
+    let now = SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .unwrap_or_default();
+    // It waits for the disk.
+    let added = tokio::task::spawn_blocking(move || witness.add_checkpoint(&body, now.as_secs()));
+    added.await.unwrap_or_else(|error| Answer::text(500, error))
 }
 
-/// Discards what a rejected client is still sending. Closing with unread bytes would reset the
-/// connection, and the client could lose the response.
-fn drain(mut stream: TcpStream) -> io::Result<()> {
-    stream.shutdown(Shutdown::Write)?;
-    stream.set_read_timeout(Some(DRAIN_TIMEOUT))?;
-    let mut piece = [0; 8 * 1024];
-    let mut left = DRAIN_BYTES_MAX;
-    while left > 0 {
-        match stream.read(&mut piece)? {
-            0 => break,
-            read => left = left.saturating_sub(read),
-        }
+impl IntoResponse for Answer {
+    fn into_response(self) -> Response {
+        let status = StatusCode::from_u16(self.status).expect("the witness uses standard codes");
+        (
+            status,
+            [(header::CONTENT_TYPE, self.content_type)],
+            self.body,
+        )
+            .into_response()
     }
-    Ok(())
-}
-
-/// Seconds since 1970 by the wall clock; 0 for a clock set before that.
-fn now() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH);
-    since.unwrap_or_default().as_secs()
 }

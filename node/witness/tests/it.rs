@@ -187,6 +187,71 @@ fn witness_http_status_codes_follow_the_specification() {
     assert_eq!(add(&body(0, 8, 9, &[1, 2])).0, 200);
 }
 
+/// Sends a text, and returns all that the witness answers before it closes the connection.
+fn exchange(address: SocketAddr, text: &str) -> String {
+    let mut stream = TcpStream::connect(address).unwrap();
+    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    stream.write_all(text.as_bytes()).unwrap();
+
+    // Closing with unread bytes resets the connection after the answer.
+    let mut answer = Vec::new();
+    if let Err(error) = stream.read_to_end(&mut answer) {
+        assert_eq!(error.kind(), std::io::ErrorKind::ConnectionReset);
+    }
+    String::from_utf8(answer).unwrap()
+}
+
+#[test]
+fn ambiguous_or_oversized_requests_are_rejected() {
+    let folder = tempfile::tempdir().unwrap();
+    let address = serve(&folder);
+    let get = |path: &str, headers: &str| format!("GET /{path} HTTP/1.1\r\n{headers}");
+    let post = |headers: &str, body: &str| {
+        format!("POST /add-checkpoint HTTP/1.1\r\nConnection: close\r\n{headers}\r\n\r\n{body}")
+    };
+    let large = "x".repeat(65_537);
+    let chunks = format!("10001\r\n{large}\r\n0\r\n\r\n");
+
+    for (text, status) in [
+        ("\u{0}\r\n\r\n".to_owned(), 400),
+        ("GET /\r\n\r\n".to_owned(), 400),
+        (get(&large[..20_000], "\r\n"), 431),
+        (get("", &format!("A: {}", &large[..20_000])), 431),
+        (get("", &("A: b\r\n".repeat(100) + "\r\n")), 431),
+        (post("Content-Length: 2\r\nContent-Length: 3", "ab"), 400),
+        (post("Content-Length: +2", "ab"), 400),
+        (post("Content-Length: 99999999999999999999999", "ab"), 400),
+        (post("Content-Length: 65537", &large), 413),
+        (post("Transfer-Encoding: chunked", &chunks), 413),
+    ] {
+        let answer = exchange(address, &text);
+        assert!(
+            answer.starts_with(&format!("HTTP/1.1 {status} ")),
+            "{text:.80}: {answer}"
+        );
+    }
+}
+
+#[test]
+fn slow_requests_are_ended_and_delay_nobody() {
+    let folder = tempfile::tempdir().unwrap();
+    let address = serve(&folder);
+    let stalled = [
+        "",
+        "POST /add-checkpoint HTTP/1.1\r\nContent-Le",
+        "POST /add-checkpoint HTTP/1.1\r\nContent-Length: 3\r\n\r\nab",
+    ];
+    let stalled = stalled.map(|text| std::thread::spawn(move || exchange(address, text)));
+
+    assert_eq!(
+        post(address, "/add-checkpoint", &body(0, 0, 8, &[1, 2])).0,
+        200
+    );
+    let [silent, head, body] = stalled.map(|client| client.join().unwrap());
+    assert_eq!([silent, head], ["", ""]);
+    assert!(body.starts_with("HTTP/1.1 408 "), "{body}");
+}
+
 #[test]
 fn cosigned_checkpoint_survives_a_restart() {
     let folder = tempfile::tempdir().unwrap();

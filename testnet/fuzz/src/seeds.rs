@@ -100,17 +100,6 @@ fn add_checkpoints(log: &Log) -> Vec<Vec<u8>> {
     vec![request(0), request(3), request(size)]
 }
 
-/// What a log and a monitor send to a witness, on one connection.
-fn witness_requests(log: &Log) -> Vec<Vec<u8>> {
-    let body = add_checkpoints(log).remove(1);
-    let head = format!(
-        "POST /add-checkpoint HTTP/1.1\r\nHost: w\r\nExpect: 100-continue\r\nContent-Length: {}\r\n\r\n",
-        body.len()
-    );
-    let get = b"GET /v1/witness HTTP/1.1\r\nConnection: close\r\n\r\n";
-    vec![[head.as_bytes(), &body, get].concat(), get.to_vec()]
-}
-
 fn bundles(log: &Log) -> Vec<Vec<u8>> {
     let files = tiles(log).partials();
     let with_width = |width: u16, bytes: &[u8]| [&[(width - 1) as u8], bytes].concat();
@@ -407,7 +396,6 @@ pub fn seeds(target: &str) -> Vec<Vec<u8>> {
         "policy" => vec![genesis().policy().to_string().into_bytes()],
         "tlog_proof" => vec![proof(&log).to_string().into_bytes()],
         "add_checkpoint" => add_checkpoints(&log),
-        "witness_http" => witness_requests(&log),
         "bundle" => bundles(&log),
         "path" => paths(&log),
         "evidence" => evidence(&log).to_vec(),

@@ -1,8 +1,7 @@
 //! One target for each parser of untrusted bytes.
 
 use crate::{park, state};
-use std::io::{self, Read, Write};
-use std::time::Duration;
+use std::io;
 use wattle_devices::Profile;
 use wattle_devices::dlt645::Frame;
 use wattle_files::{ReadOptions, read};
@@ -16,7 +15,7 @@ use wattle_formats::export::Source as _;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::log::tiles::{TilePath, encode_bundle, parse_bundle, parse_hash_tile};
-use wattle_formats::log::witness::{AddCheckpoint, Head, REQUEST_BYTES_MAX, judge};
+use wattle_formats::log::witness::{AddCheckpoint, Head, judge};
 use wattle_formats::log::{Checkpoint, Note, Policy, TlogProof};
 use wattle_formats::receipt::Promise;
 use wattle_formats::view::{Header, PartWriter, parse_part};
@@ -25,7 +24,6 @@ use wattle_state::ledger::SignatureCheck;
 use wattle_state::snapshot::Restoring;
 use wattle_verify::resume::Reading;
 use wattle_verify::start::StartProof;
-use wattle_witness::request::{Connection, Reader};
 
 /// A parser and its property checks.
 #[derive(Debug, Clone, Copy)]
@@ -77,10 +75,6 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "add_checkpoint",
         run: add_checkpoint,
-    },
-    Target {
-        name: "witness_http",
-        run: witness_http,
     },
     Target {
         name: "bundle",
@@ -304,43 +298,6 @@ fn add_checkpoint(bytes: &[u8]) {
         for known in [None, Some(Head::of(request.checkpoint()))] {
             let _ = judge(&request, &policy, known.as_ref());
         }
-    }
-}
-
-/// A witness's HTTP reader terminates, and keeps request bodies within their limit.
-fn witness_http(bytes: &[u8]) {
-    let mut stream = Stream(bytes);
-    let mut reader = Reader::default();
-    let mut read = 0;
-    while let Ok(request) = reader.next(&mut stream) {
-        assert!(request.body.len() <= REQUEST_BYTES_MAX, "a body is bounded");
-        read += request.body.len();
-        assert!(read <= bytes.len(), "no byte is read twice");
-    }
-}
-
-/// A connection that yields these bytes and discards writes.
-struct Stream<'a>(&'a [u8]);
-
-impl Read for Stream<'_> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        self.0.read(buffer)
-    }
-}
-
-impl Write for Stream<'_> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        Ok(bytes.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
-}
-
-impl Connection for Stream<'_> {
-    fn wait_at_most(&mut self, _timeout: Duration) -> io::Result<()> {
-        Ok(())
     }
 }
 
