@@ -348,7 +348,7 @@ fn read(
     // Take the fingerprint first, so that a concurrent change triggers another reload.
     let seen = files_fingerprint(certificate, key);
     let path = certificate.to_owned();
-    let pem = match fs::read(certificate).map(|it| saved_text::to_utf8(&it).into_owned()) {
+    let pem = match fs::read(certificate).map(|bytes| saved_text::lossy(&bytes).into_bytes()) {
         Ok(pem) => pem,
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             return Err(TlsError::Missing { path });

@@ -267,8 +267,8 @@ fn collect_payments(office: &Office) {
         office.bank(1, overlap, ""),
         json!([
             "duplicate",
-            "recorded",
-            "recorded",
+            "conflict",
+            "conflict",
             "unmatched",
             "conflict",
             "conflict",
@@ -277,10 +277,9 @@ fn collect_payments(office: &Office) {
         ])
     );
     let ignore = "--assign 6=ignore --assign 7=ignore --assign 8=ignore";
-    assert_eq!(
-        office.bank(0, overlap, &format!("{ignore} --assign 5=bakery"))[3],
-        "recorded"
-    );
+    let payers = "--assign 3=#2 --assign 4=#2 --assign 5=bakery";
+    let rows = office.bank(0, overlap, &format!("{ignore} {payers}"));
+    assert_eq!([&rows[1], &rows[2], &rows[3]], ["recorded"; 3]);
     // The bakery is in arrears, so a withdrawal could not undo this.
     assert_overdrawn(office, true);
     let wrong = &office.run("billing payment list --participant bakery")[2]["leaf"];

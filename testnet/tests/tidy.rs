@@ -288,7 +288,9 @@ fn tests_enable_no_dependency_features_beyond_the_demo_build() {
 #[test]
 fn packages_do_not_link_their_forbidden_dependencies() {
     let root = root();
-    let world = ["libp2p", "tokio", "sled", "axum", "hyper", "wattle-node"];
+    let daemon = ["libp2p", "sled", "wattle-node"];
+    // The witness, and through it the CLI, serve HTTP.
+    let world = [daemon, ["tokio", "axum", "hyper"]].concat();
     let cryptography = ["ed25519-dalek", "sha2", "raft", "wattle-formats"];
     let for_people = ["wattle-verify", "wattle-analysis"];
     let rules: [(&str, Vec<&str>); 16] = [
@@ -308,7 +310,7 @@ fn packages_do_not_link_their_forbidden_dependencies() {
             "wattle-devices",
             [&cryptography[..], &["wattle-state", "wattle-client"]].concat(),
         ),
-        ("wattle-witness", [&world[..], &["wattle-state"]].concat()),
+        ("wattle-witness", [&daemon[..], &["wattle-state"]].concat()),
         ("wattle-node", for_people.to_vec()),
         ("wattle-pages", world.to_vec()),
         ("wattle-words", [&world[..], &cryptography[..]].concat()),
@@ -318,7 +320,7 @@ fn packages_do_not_link_their_forbidden_dependencies() {
         ),
         (
             "wattle-cli",
-            [&world[..], &["raft", "wattle-replica"]].concat(),
+            [&daemon[..], &["raft", "wattle-replica"]].concat(),
         ),
     ];
     let mut offenses = Vec::new();

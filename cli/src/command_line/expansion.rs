@@ -1,7 +1,7 @@
 //! Does for paths what a Unix shell does, where the user's shell has not.
 
 use std::ffi::OsString;
-use std::path::{Path, is_separator};
+use std::path::{Path, PathBuf, is_separator};
 
 use wattle_client::system::SHELL_EXPANDS_PATTERNS;
 
@@ -58,41 +58,29 @@ fn matching_files(word: &str) -> Vec<OsString> {
         return vec![word.into()];
     }
 
-    let entries = Path::new(".")
-        .join(directory)
-        .read_dir()
-        .into_iter()
-        .flatten();
-    let names = entries.filter_map(|it| it.ok()?.file_name().into_string().ok());
+    // Brackets are ordinary characters in a file name.
+    let pattern = glob::Pattern::escape(directory) + &pattern.replace('[', "[[]");
+    let options = glob::MatchOptions {
+        case_sensitive: false,
+        ..Default::default()
+    };
     // Excel keeps a hidden file that starts with ~$ beside each open workbook.
-    let visible = names.filter(|it| !it.starts_with('.') && !it.starts_with("~$"));
-    let found = visible.filter(|it| is_match(pattern, it));
-    let mut paths = Vec::from_iter(found.map(|it| OsString::from(format!("{directory}{it}"))));
+    let is_visible = |name: &&str| !name.starts_with('.') && !name.starts_with("~$");
+    let found = glob::glob_with(&pattern, options)
+        .into_iter()
+        .flatten()
+        .flatten();
+    let named = |path: PathBuf| {
+        let name = path.file_name()?.to_str().filter(is_visible)?;
+        Some(OsString::from(format!("{directory}{name}")))
+    };
+    let paths = Vec::from_iter(found.filter_map(named));
 
-    paths.sort();
     if paths.is_empty() {
         vec![word.into()]
     } else {
         paths
     }
-}
-
-fn is_match(pattern: &str, name: &str) -> bool {
-    let name = Vec::from_iter(name.to_lowercase().chars());
-
-    // The lengths of the name's prefixes that the pattern has matched so far, in ascending order.
-    let mut ends = vec![0];
-    for symbol in pattern.to_lowercase().chars() {
-        let fits = |end: &usize| {
-            name.get(*end)
-                .is_some_and(|it| [*it, '?'].contains(&symbol))
-        };
-        ends = match ends.first() {
-            Some(&first) if symbol == '*' => (first..=name.len()).collect(),
-            _ => ends.into_iter().filter(fits).map(|end| end + 1).collect(),
-        };
-    }
-    ends.contains(&name.len())
 }
 
 #[cfg(test)]

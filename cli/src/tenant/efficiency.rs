@@ -10,13 +10,12 @@ use serde_json::json;
 use tr::tr;
 use wattle_client::api::Efficiency;
 use wattle_client::{Client, ClientError};
-use wattle_efficiency::date::Date;
 use wattle_efficiency::evidence::SiteReport;
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::switch_off::{SwitchOffTest, TestRequest};
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
+use wattle_words::date::Date;
 use wattle_words::document::Block;
 use wattle_words::shown;
 use wattle_words::terminal::paragraph;
@@ -124,10 +123,7 @@ fn start_test(args: &EfficiencyTestArgs, settings: &Settings) -> Result<SwitchOf
     let (client, participant) = park.private_of(&who)?;
     let site = (participant, point_of(args.point, &who, settings)?);
 
-    let today = Date::of(
-        DeliveryInterval::containing(park.status.park_time_ms),
-        park.offset(),
-    );
+    let today = Date::of(park.status.park_time_ms, park.offset());
     let request = TestRequest::new(&args.equipment, args.from.unwrap_or(today.plus(1)));
     let client = client.with_timeout(TIMEOUT);
     saved_on(client.start_efficiency_test(site, json!(request).to_string().as_bytes()))?;

@@ -257,7 +257,7 @@ fn savings_are_verified_from_hourly_and_daily_files() {
     let mut daily = "日期,平均气温,用电量\n".to_owned();
     for day in 0..112 {
         // From 2024-01-01. The load falls by 10 kW on 25 March.
-        let date = wattle_efficiency::date::Date(19_723 + day);
+        let date = wattle_words::date::Date::from_number(19_723 + day);
         let celsius = 18 + day * day % 11;
         let kw = 2 * celsius + if day < 84 { 20 } else { 10 };
         writeln!(daily, "{date},{celsius},{}", 24 * kw).unwrap();

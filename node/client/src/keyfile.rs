@@ -293,18 +293,14 @@ fn read_text(path: &Path) -> Result<Zeroizing<String>, KeyFileError> {
 /// Any I/O error, or `InvalidData` if the file is not text.
 pub fn read_passphrase(path: &Path) -> io::Result<Zeroizing<String>> {
     let bytes = Zeroizing::new(retrying::read(path)?);
-    // UTF-16 without a mark can be valid UTF-8, and keys were encrypted with it, zeros and all.
-    let text = Zeroizing::new(match str::from_utf8(&bytes) {
-        Ok(text) if text.contains('\0') => text.to_owned(),
-        _ => saved_text::decode(&*bytes)?,
-    });
+    let text = Zeroizing::new(saved_text::decode(&*bytes)?);
     Ok(Zeroizing::new(
         text.lines().next().unwrap_or_default().to_owned(),
     ))
 }
 
 /// Also tries the passphrase's other form. Version 0.6 and earlier took a file's byte order mark
-/// for a part of it, and [`read_passphrase`] keeps zeros.
+/// for a part of it, and UTF-16 without that mark is read with its zeros.
 fn decrypt_with<T, E>(passphrase: &str, decrypt: impl Fn(&str) -> Result<T, E>) -> Result<T, E> {
     decrypt(passphrase).or_else(|error| {
         let other = Zeroizing::new(if passphrase.contains('\0') {

@@ -110,7 +110,7 @@ impl Trust {
     pub fn only(path: &Path) -> Result<Trust, TrustError> {
         let path = path.to_owned();
         let pem = match retrying::read(&path) {
-            Ok(pem) => wattle_formats::saved_text::to_utf8(&pem).into_owned(),
+            Ok(pem) => wattle_formats::saved_text::lossy(&pem).into_bytes(),
             Err(source) => return Err(TrustError::Read { path, source }),
         };
         let certificates = parse_pem(&pem).filter_map(|item| match item {

@@ -25,9 +25,9 @@ use wattle_reports::alerts::{
     Alert, Kind, OFFLINE_INTERVALS, OfflineMeter, RECENT_DAYS, Recipient,
 };
 use wattle_reports::checks::draft::unclosed_months;
-use wattle_reports::payment::Date;
 use wattle_reports::receivables;
 use wattle_state::State;
+use wattle_words::date::Date;
 use wattle_words::language::Language;
 
 use super::efficiency::reminders;

@@ -13,7 +13,6 @@ use super::query::Parameters;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_client::api::{Efficiency, MeasuredInterval};
-use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{self, Day, Sample};
 use wattle_efficiency::demand::{DemandBasis, DemandTerms};
 use wattle_efficiency::evidence::SiteReport;
@@ -28,6 +27,7 @@ use wattle_market::units::{Price, WattHours};
 use wattle_office::records::capacity;
 use wattle_ordered::Set;
 use wattle_state::State as LedgerState;
+use wattle_words::date::Date;
 
 /// `GET /v1/efficiency?participant=N&point=N`.
 pub(super) async fn report(
@@ -80,7 +80,7 @@ pub(super) async fn analyze(
         )
     });
     let (now, calendars, feed_in, neighbors, demand) = known.await?;
-    let today = Date::of(now, offset);
+    let today = Date::of(now.start(), offset);
     let since = |date: Date| (date.first(offset), today.first(offset).minus(1));
     let first = inputs
         .measures
@@ -120,7 +120,7 @@ fn samples(
     energy: fn(&MeasuredInterval) -> WattHours,
 ) -> Vec<Sample> {
     let sample = |(own, price): &PricedInterval| Sample {
-        date: Date::of(own.interval, offset),
+        date: Date::of(own.interval.start(), offset),
         hour: usize::from(LocalQuarter::of(own.interval, offset).quarter_of_day / 4),
         kwh: energy(own).0 as f64 / 1e3,
         price: price.0 as f64 / 1e6,

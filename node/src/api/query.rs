@@ -28,20 +28,15 @@ impl Parameters {
     /// Reads a query of which all names must be among `known`.
     pub(super) fn parse(query: Option<&str>, known: &[&str]) -> Result<Parameters, Failure> {
         let mut parameters = Map::new();
-        for pair in query
-            .unwrap_or_default()
-            .split('&')
-            .filter(|pair| !pair.is_empty())
-        {
-            let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-            if !known.contains(&name) {
+        for (name, value) in form_urlencoded::parse(query.unwrap_or_default().as_bytes()) {
+            if !known.contains(&&*name) {
                 return Err(Failure::malformed(format!(
                     "{UNKNOWN_PARAMETER} {name:?}; this endpoint accepts {}",
                     known.join(", ")
                 )));
             }
             if parameters
-                .insert(name.to_owned(), value.to_owned())
+                .insert(name.to_string(), value.into_owned())
                 .is_some()
             {
                 return Err(Failure::malformed(format!("duplicate parameter {name}")));
@@ -86,7 +81,7 @@ mod tests {
     #[test]
     fn unknown_duplicate_missing_or_invalid_query_parameters_are_rejected() {
         let known = ["from", "to"];
-        let parameters = Parameters::parse(Some("from=7&to="), &known).unwrap();
+        let parameters = Parameters::parse(Some("fr%6Fm=%37&to="), &known).unwrap();
         assert_eq!(parameters.required::<u64>("from").unwrap(), 7);
         assert!(format!("{:?}", parameters.required::<u64>("to")).contains("invalid to"));
         assert!(parameters.has("to"));

@@ -8,7 +8,7 @@ use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_client::api::ReconciliationResponse;
 use wattle_formats::books::{MonthTotals, Reconciliation, ResaleLimit};
-use wattle_formats::saved_text;
+use wattle_formats::saved_text::SavedText;
 use wattle_market::interval::{IntervalRange, LocalMonth};
 use wattle_office::Park;
 use wattle_reports::accounting::Settings;
@@ -118,11 +118,11 @@ pub(super) async fn add_load_curve(api: &Api, month: LocalMonth) -> Result<(), F
 
 /// The office's accounting settings in the node's data directory, or the default ones.
 pub(super) fn settings(api: &Api) -> Result<Settings, Failure> {
-    let text = match fs::read(api.data_dir.join("accounting.toml")).and_then(saved_text::decode) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+    let bytes = match fs::read(api.data_dir.join("accounting.toml")) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
         other => other.map_err(|error| Failure::internal("read accounting.toml", &error))?,
     };
-    wattle_office::documents::settings(&text)
+    wattle_office::documents::settings(&SavedText::guessed(&bytes, true).text)
         .map_err(|error| Failure::internal("read accounting.toml", &error))
 }
 

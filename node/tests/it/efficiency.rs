@@ -5,7 +5,6 @@ use std::ops::Range;
 use crate::market::{BUYER, SELLER, meter, meter_key, point, register, tenant};
 use crate::pages::private_page;
 use crate::park::{FIRST, Park, participant, submit, wait_for};
-use wattle_efficiency::date::Date;
 use wattle_efficiency::evidence::SiteReport;
 use wattle_efficiency::findings::FindingKind;
 use wattle_efficiency::inputs::Inputs;
@@ -14,11 +13,12 @@ use wattle_formats::event::{Action, Reading};
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::{PointId, WattHours};
+use wattle_words::date::Date;
 
 #[test]
 fn efficiency_report_shows_a_solar_loss_and_counts_only_measured_days() {
     const DAYS: u64 = 20;
-    let date = Date::of(FIRST, 480).plus(1);
+    let date = Date::of(FIRST.start(), 480).plus(1);
     let first = date.first(480);
     let site = (SELLER, PointId(1));
     let park = Park::stepped(first);
@@ -137,7 +137,7 @@ fn efficiency_report_shows_a_solar_loss_and_counts_only_measured_days() {
 
 #[test]
 fn switch_off_test_needs_readings_and_home_shows_its_steps_and_result() {
-    let date = Date::of(FIRST, 480).plus(1);
+    let date = Date::of(FIRST.start(), 480).plus(1);
     let first = date.first(480);
     let park = Park::stepped(first);
     let node = park.start(1);
@@ -207,7 +207,7 @@ fn switch_off_test_needs_readings_and_home_shows_its_steps_and_result() {
 
     let end = test.last_day().plus(1);
     advance(end.first(480).plus(1));
-    upload(1..end.0 - date.0, &nights);
+    upload(1..end.number() - date.number(), &nights);
     assert_eq!(wait_for("the result", || tested().estimate).kw, 1.0);
     home_says("fan: Proven: ");
 }

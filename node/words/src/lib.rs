@@ -24,6 +24,7 @@
 
 pub mod amount;
 pub mod csv;
+pub mod date;
 pub mod display_name;
 pub mod document;
 pub mod html;

@@ -134,8 +134,11 @@ fn read(
                 .columns
                 .iter()
                 .filter(|it| it.role != Some(SheetRole::Ignore));
-            let roles =
-                columns.filter_map(|it| Some(format!("{:?}: {}", it.header, it.role?.label())));
+            let roles = columns.filter_map(|column| {
+                let factor = column.factor.as_ref().map(|factor| format!(" × {factor}"));
+                let label = column.role?.label() + &factor.unwrap_or_default();
+                Some(format!("{:?}: {label}", column.header))
+            });
             let mut attempt = Attempt::new(sheet.how.iter().cloned().chain(roles).collect(), sheet);
             attempt.unresolved = attempt.content.questions();
             Ok(attempt)

@@ -4,8 +4,8 @@ use crate::shared::changes::review::Consent;
 use clap::{Args as ClapArgs, Subcommand};
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, WattHours};
-use wattle_reports::payment::Date;
 use wattle_words::amount;
+use wattle_words::date::Date;
 
 /// `wattle treasurer deposits …`.
 #[derive(Debug, Subcommand)]

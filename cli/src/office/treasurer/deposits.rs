@@ -11,7 +11,8 @@ use wattle_formats::keys::SigningKey;
 use wattle_office::plan::{self, Plan};
 use wattle_reports::checks::participant::ParticipantLabel;
 use wattle_reports::labels::extent_text;
-use wattle_reports::payment::{self, Date};
+use wattle_reports::payment::{self};
+use wattle_words::date::Date;
 use wattle_words::shown;
 use wattle_words::table::Table;
 

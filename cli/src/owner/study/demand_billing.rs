@@ -1,9 +1,9 @@
 //! Whether the park should pay the utility by its maximum demand or by its transformer.
 
 use serde::Serialize;
-use wattle_efficiency::date::Date;
 use wattle_efficiency::day::Daily;
 use wattle_efficiency::demand::{DemandBasis, DemandTerms};
+use wattle_words::date::Date;
 
 use super::accounts::Accounts;
 use super::park::Park;
@@ -43,7 +43,9 @@ impl DemandBilling {
 
         let mut peaks = Daily::new();
         for (at, exchange) in park.intervals().zip(&accounts.exchanges) {
-            let peak = peaks.entry(Date::of(at, prices.offset())).or_default();
+            let peak = peaks
+                .entry(Date::of(at.start(), prices.offset()))
+                .or_default();
             *peak = peak.max(4.0 * (exchange.import + exchange.peak_margin) as f64 / 1e3);
         }
 

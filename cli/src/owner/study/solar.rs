@@ -4,9 +4,9 @@
 //! month, it follows the park's own plants, so that the same clouds pass over all roofs. Without
 //! such plants, it follows the sun's path and a fixed sequence of clear and cloudy days.
 
-use wattle_efficiency::date::Date;
 use wattle_formats::registration::MeterKind;
 use wattle_market::interval::DeliveryInterval;
+use wattle_words::date::Date;
 
 use super::park::Park;
 use super::prices::Prices;
@@ -29,9 +29,10 @@ impl Yield {
 
 pub(super) fn new_plant(yield_kwh_per_kw: u16, park: &Park, prices: &Prices) -> Yield {
     let mut per_watt = Vec::new();
-    let year = (0..365).flat_map(|day| (0..96).map(move |quarter| sunlight(Date(day), quarter)));
+    let year = (0..365)
+        .flat_map(|day| (0..96).map(move |quarter| sunlight(Date::from_number(day), quarter)));
     let wh_per_sunlight = f64::from(yield_kwh_per_kw) / year.sum::<f64>();
-    let date = |at: &DeliveryInterval| Date::of(*at, prices.offset());
+    let date = |at: &DeliveryInterval| Date::of(at.start(), prices.offset());
     let clear = |at: &DeliveryInterval| sunlight(date(at), prices.days.quarter(*at));
     let cloudy = |at: &DeliveryInterval| modeled(*at, prices);
 

@@ -4,12 +4,13 @@
 use std::iter::Sum;
 
 use serde::Serialize;
-use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{Day, Sample};
 use wattle_efficiency::findings::closed_use;
 use wattle_efficiency::hours::Schedule;
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::report::{EfficiencyReport, Site};
+use wattle_market::interval::DeliveryInterval;
+use wattle_words::date::Date;
 
 use super::park::Park;
 use super::point::Point;
@@ -120,8 +121,8 @@ impl Sum for Waste {
 
 /// Each interval's time and price, without any energy.
 fn blanks(park: &Park, prices: &Prices) -> Vec<Sample> {
-    let blank = |at| Sample {
-        date: Date::of(at, prices.offset()),
+    let blank = |at: DeliveryInterval| Sample {
+        date: Date::of(at.start(), prices.offset()),
         hour: prices.days.quarter(at) / 4,
         kwh: 0.0,
         price: prices.retail(at).0 as f64 / 1e6,

@@ -24,8 +24,8 @@ use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_reports::labels::role_name;
-use wattle_reports::payment::Date;
 use wattle_state::joint::BEFORE_DAY_MS;
+use wattle_words::date::Date;
 use wattle_words::language::translated;
 
 use crate::shared::arguments::participant;

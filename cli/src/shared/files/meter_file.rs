@@ -21,7 +21,7 @@ pub(crate) fn expand(words: &[String]) -> Result<Vec<String>, Failure> {
             continue;
         };
         let text = folder::read_text(Path::new(path))?;
-        let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
+        let lines = text.lines().map(str::trim);
         all.extend(
             lines
                 .filter(|line| !line.is_empty() && !line.starts_with('#'))

@@ -201,6 +201,13 @@ pub(crate) fn new_passphrase(
         let what = tr!("the passphrase is empty, so no key was created");
         return Err(Failure::usage(what, remedy));
     }
+    // The terminal sent another encoding, so the same passphrase would not open the key elsewhere.
+    if first.contains(char::REPLACEMENT_CHARACTER) {
+        return Err(Failure::usage(
+            tr!("the terminal did not send the passphrase as UTF-8, so no key was created"),
+            tr!("set the terminal's encoding to UTF-8, or use only ASCII characters"),
+        ));
+    }
     let question = format!("{doubt} {}", tr!("Use it anyway?"));
     let consent = || question::ask_yes_no(settings, &question);
     if is_doubtful(&first) && messages::shown(consent) == Some(false) {

@@ -6,9 +6,9 @@ use tr::tr;
 use wattle_agent::prelude::*;
 use wattle_agent::savings::Saving;
 use wattle_agent::site::ServedMeter;
-use wattle_efficiency::date::Date;
 use wattle_efficiency::report::EfficiencyReport;
 use wattle_formats::registration::CarbonFactor;
+use wattle_words::date::Date;
 use wattle_words::document::{Block, Document};
 use wattle_words::shown;
 
@@ -161,7 +161,7 @@ fn unused(
         return Ok(None);
     }
     let (client, participant) = Park::open(settings)?.private_of(&args.point.who)?;
-    let since = Date::of(from, history.offset).to_string();
+    let since = Date::of(from.start(), history.offset).to_string();
     let analysis =
         client.efficiency::<EfficiencyReport>((participant, history.point), Some(&since))?;
     let estimate = analysis.and_then(|analysis| analysis.report.progress.combined);

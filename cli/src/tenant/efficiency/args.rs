@@ -3,12 +3,12 @@
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args as ClapArgs, Subcommand};
-use wattle_efficiency::date::Date;
 use wattle_efficiency::hours::OpeningHours;
 use wattle_efficiency::inputs::Measure;
 use wattle_efficiency::switch_off::TestRequest;
 use wattle_market::units::Price;
 use wattle_words::amount;
+use wattle_words::date::Date;
 
 use crate::shared::client::park::WhoArgs;
 use crate::shared::terminal::output::PageFormat;

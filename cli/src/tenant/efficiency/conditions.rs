@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 
 use tr::tr;
-use wattle_efficiency::date::Date;
 use wattle_efficiency::day::Daily;
 use wattle_efficiency::inputs::{Inputs, Measure};
 use wattle_files::limits::LIST_BYTES_MAX;
 use wattle_files::{DailyColumn, DailyTable, ReadOptions};
+use wattle_words::date::Date;
 
 use crate::shared::files::meter_file;
 use crate::shared::terminal::failure::{Exit, Failure};
@@ -75,6 +75,6 @@ pub(super) fn values(column: &DailyColumn) -> Daily {
     column
         .values
         .iter()
-        .map(|(day, value)| (Date(*day), *value))
+        .map(|(day, value)| (Date::from_number(*day), *value))
         .collect()
 }

@@ -5,7 +5,6 @@ use std::path::Path;
 
 use tr::tr;
 use wattle_defaults::published::PublishedTariff;
-use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{self, Day, Sample};
 use wattle_efficiency::demand::{DemandBasis, DemandTerms};
 use wattle_efficiency::evidence::SiteReport;
@@ -16,6 +15,7 @@ use wattle_files::{DailyColumn, DailyTable, MeterFile, ReadOptions, Series, Valu
 use wattle_formats::registration::MeterKind;
 use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::interval::DeliveryInterval;
+use wattle_words::date::Date;
 use wattle_words::shown;
 
 use super::args::EfficiencyReportArgs;
@@ -256,7 +256,7 @@ impl Analysis<'_> {
         let samples = complete.map(|(at, (kwh, _))| {
             let midnight = file.clock.day_start(at);
             // Local midnight is between 13 hours before and 10 hours after midnight in UTC.
-            let date = Date::of(midnight, 13 * 60);
+            let date = Date::of(midnight.start(), 13 * 60);
             let quarter = at.0 - midnight.0;
             Sample {
                 date,

@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::baseline::{Baseline, Drivers};
-use crate::date::Date;
 use crate::day::{Day, between};
 use crate::statistics::{mean, quantile};
+use wattle_words::date::Date;
 
 /// 21:00 to 06:00.
 pub const NIGHT_HOURS: [usize; 9] = [0, 1, 2, 3, 4, 5, 21, 22, 23];

@@ -72,7 +72,7 @@ impl Drivers {
             features.extend([30.0 * (volume / usual - 1.0), 2.0 * f64::from(volume > 0.0)]);
         }
         for month in 0..12 {
-            let distance = f64::from(day.date.0) / 365.25 * 12.0 - f64::from(month);
+            let distance = f64::from(day.date.number()) / 365.25 * 12.0 - f64::from(month);
             let weight = 0.5 * (1.0 - ((distance + 6.0).rem_euclid(12.0) - 6.0).abs()).max(0.0);
             features.extend([weight, weight * (1.0 - off)]);
         }
@@ -123,11 +123,11 @@ impl Baseline {
 
 /// The hourly and daily CV(RMSE) on every fourth week, of a model fitted on the other weeks.
 pub fn validate(days: &[Day]) -> Option<[f64; 2]> {
-    let first = days.first()?.date.0;
+    let first = days.first()?.date.number();
     let (test, training): (Vec<Day>, Vec<Day>) = days
         .iter()
         .cloned()
-        .partition(|day| (day.date.0 - first) / 7 % 4 == 3);
+        .partition(|day| (day.date.number() - first) / 7 % 4 == 3);
     let model = Baseline::fit(&training)?;
     let pairs = test
         .iter()

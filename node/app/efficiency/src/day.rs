@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::date::Date;
 use crate::statistics::mean;
+use wattle_words::date::Date;
 
 /// One value per date.
 pub type Daily = BTreeMap<Date, f64>;
@@ -111,6 +111,8 @@ pub fn between(days: &[Day], from: Date, until: Date) -> &[Day] {
 
 /// The last 365 dates of chronological days.
 pub(crate) fn latest_year(days: &[Day]) -> &[Day] {
-    let end = days.last().map_or(Date(0), |day| day.date.plus(1));
+    let end = days
+        .last()
+        .map_or(Date::from_number(0), |day| day.date.plus(1));
     between(days, end.plus(-365), end)
 }

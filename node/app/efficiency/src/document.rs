@@ -238,7 +238,7 @@ fn alert_text(alert: &WasteAlert) -> String {
 }
 
 fn rise_advice(finding: &Finding, alert: &WasteAlert) -> (String, String) {
-    let years = f64::from(alert.to.0 - alert.from.0 + 1) / 365.0;
+    let years = f64::from(alert.to.number() - alert.from.number() + 1) / 365.0;
     let action = tr!(
         "So far it has taken {0} kWh and cost {1} CNY. Find what has been left running. If you \
          need this load, record a measure named “acknowledged” with today's date.",

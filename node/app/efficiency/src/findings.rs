@@ -5,11 +5,11 @@ pub(crate) mod rise;
 use serde::{Deserialize, Serialize};
 
 use crate::chart::{Chart, Quantity};
-use crate::date::Date;
 use crate::day::Day;
 use crate::demand_basis::DemandBasis;
 use crate::hours::Schedule;
 use crate::statistics::mean;
+use wattle_words::date::Date;
 
 /// A savings opportunity.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]

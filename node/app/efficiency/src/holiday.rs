@@ -6,10 +6,10 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use crate::date::Date;
 use crate::day::{Daily, Day, between};
 use crate::hours::{HoursSource, Schedule};
 use crate::statistics::{mean, quantile};
+use wattle_words::date::Date;
 
 const BREAK_DAYS_MIN: usize = 4;
 const NIGHT: Range<usize> = 0..5;

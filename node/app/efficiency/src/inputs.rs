@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_words::text::is_invisible;
 
-use crate::date::Date;
 use crate::day::{Daily, Day};
 use crate::hours::OpeningHours;
 use crate::limits::{INPUT_DAYS_MAX, MEASURES_MAX, NAME_CHARS_MAX, TEMPERATURES};
+use wattle_words::date::Date;
 
 /// An energy conservation measure.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]

@@ -10,9 +10,10 @@
 //!
 //! # Example
 //! ```
-//! use wattle_efficiency::{baseline::Baseline, date::Date, day::Day};
+//! use wattle_efficiency::{baseline::Baseline, day::Day};
+//! use wattle_words::date::Date;
 //!
-//! let days: Vec<Day> = (0..28).map(|day| Day::new(Date(day), vec![240.0])).collect();
+//! let days: Vec<Day> = (0..28).map(|day| Day::new(Date::from_number(day), vec![240.0])).collect();
 //! let baseline = Baseline::fit(&days).expect("four weeks are enough");
 //! assert!((baseline.total(&days[0]).unwrap() - 240.0).abs() < 0.01);
 //! ```
@@ -25,7 +26,6 @@
 pub mod alerts;
 pub mod baseline;
 pub mod chart;
-pub mod date;
 pub mod day;
 pub mod demand;
 mod demand_basis;

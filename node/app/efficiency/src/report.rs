@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 use crate::alerts::{self, WasteAlert};
 use crate::baseline::{self, Baseline};
 use crate::chart::{Chart, Quantity};
-use crate::date::Date;
 use crate::day::{Daily, Day, between, latest_year};
 use crate::demand::DemandTerms;
 use crate::findings::rise;
@@ -15,6 +14,7 @@ use crate::inputs::{Inputs, Measure};
 use crate::savings::{self, SavingsEstimate, SavingsStatus};
 use crate::solar;
 use crate::statistics::mean;
+use wattle_words::date::Date;
 
 /// Everything that is measured at a site.
 #[derive(Debug, Clone, Default)]
@@ -125,7 +125,10 @@ impl EfficiencyReport {
     }
 
     pub(crate) fn of_prepared(site: &Site, inputs: &Inputs) -> EfficiencyReport {
-        let end = site.days.last().map_or(Date(0), |day| day.date.plus(1));
+        let end = site
+            .days
+            .last()
+            .map_or(Date::from_number(0), |day| day.date.plus(1));
         let year = latest_year(&site.days);
         let schedule = Schedule::of(year, inputs.opening_hours);
         let (accepted, measures): (Vec<_>, Vec<_>) = inputs
@@ -156,7 +159,7 @@ impl EfficiencyReport {
             }
         }
         findings.sort_by(|a, b| b.cny_per_year.total_cmp(&a.cny_per_year));
-        alerts.sort_by_key(|alert| (!alert.active, -alert.from.0));
+        alerts.sort_by_key(|alert| (!alert.active, -alert.from.number()));
         let first = measures.first();
         let before =
             first.map(|first| between(&site.days, first.started.plus(-365), first.started));

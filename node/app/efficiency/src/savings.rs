@@ -6,9 +6,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::baseline::{Baseline, Drivers};
-use crate::date::Date;
 use crate::day::Day;
 use crate::statistics::{dot, mean, rms};
+use wattle_words::date::Date;
 
 const BASELINE_DAYS_MIN: usize = 56;
 const REPORTING_DAYS_MIN: usize = 21;
@@ -126,9 +126,10 @@ pub fn estimate(before: &[Day], after: &[Day]) -> Result<SavingsEstimate, Saving
         return Err(SavingsStatus::OutOfRange);
     }
     let count = after.len() as f64;
-    let elapsed = f64::from(after[after.len() - 1].date.0 - before[before.len() - 1].date.0);
+    let elapsed =
+        f64::from(after[after.len() - 1].date.number() - before[before.len() - 1].date.number());
     // Errors partly cancel once the baseline covers all seasons. Until then, they grow with time.
-    let span = before[before.len() - 1].date.0 - before[0].date.0 + 1;
+    let span = before[before.len() - 1].date.number() - before[0].date.number() + 1;
     let horizon = if span >= YEAR_DAYS_MIN {
         28.0 / count
     } else {
@@ -156,9 +157,12 @@ pub fn estimate(before: &[Day], after: &[Day]) -> Result<SavingsEstimate, Saving
 /// The mean consumption of the four baseline weeks that are closest in the year to each reporting
 /// day. A seasonal swing that the baseline has measured is not an uncertain adjustment.
 fn same_season(before: &[Day], after: &[Day]) -> f64 {
-    let mut days: Vec<(i32, f64)> = before.iter().map(|day| (day.date.0, day.total())).collect();
+    let mut days: Vec<(i32, f64)> = before
+        .iter()
+        .map(|day| (day.date.number(), day.total()))
+        .collect();
     mean(after.iter().map(|day| {
-        let distance = |date: i32| ((day.date.0 - date + 182).rem_euclid(365) - 182).abs();
+        let distance = |date: i32| ((day.date.number() - date + 182).rem_euclid(365) - 182).abs();
         days.select_nth_unstable_by_key(28, |(date, _)| (distance(*date), *date));
         mean(days[..28].iter().map(|(_, kwh)| *kwh))
     }))

@@ -6,10 +6,10 @@
 
 use crate::alerts::{CONFIRMATION_DAYS, WasteAlert, WasteKind};
 use crate::chart::{Chart, Quantity};
-use crate::date::Date;
 use crate::day::Daily;
 use crate::findings::{Finding, FindingKind};
 use crate::statistics::{mean, quantile};
+use wattle_words::date::Date;
 
 /// The fewest plants of other owners that a comparison needs.
 pub const NEIGHBORS_MIN: usize = 3;

@@ -9,12 +9,12 @@ use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_market::calendar::{Calendar, DayKind};
 
-use crate::date::Date;
 use crate::day::{Day, between};
 use crate::hours::{HoursSource, Schedule};
 use crate::inputs::{Inputs, Measure, check_name};
 use crate::limits::{TEST_LEAD_DAYS_MAX, TESTS_MAX};
 use crate::statistics::{mean, rms};
+use wattle_words::date::Date;
 
 const PAIRS: usize = 7;
 const PAIRS_MIN: usize = 5;
@@ -126,16 +126,18 @@ impl TestRequest {
     pub fn draw(&self, site: &str, calendars: &[Calendar]) -> Result<SwitchOffTest, String> {
         check_name(&self.equipment)?;
         let site = site.trim().to_lowercase();
-        let seed = site.bytes().fold(mix(self.start.0 as u64), |seed, byte| {
-            mix(seed ^ u64::from(byte))
-        });
+        let seed = site
+            .bytes()
+            .fold(mix(self.start.number() as u64), |seed, byte| {
+                mix(seed ^ u64::from(byte))
+            });
 
         let is_holiday =
             |date: Date| DayKind::among(date.first(0), 0, calendars) == DayKind::Holiday;
         let firsts = (0..).map(|pair| self.start.plus(2 * pair));
         let firsts = firsts.filter(|first| !(0..3).any(|day| is_holiday(first.plus(day))));
         let pair = |first: Date| {
-            let coin = (mix(seed ^ first.0 as u64) >> 63) as i32;
+            let coin = (mix(seed ^ first.number() as u64) >> 63) as i32;
             NightPair {
                 off: first.plus(coin),
                 on: first.plus(1 - coin),
@@ -239,7 +241,7 @@ impl SwitchOffTest {
         };
 
         // The evaluation itself decides, on days that lack no reading.
-        let dates = (self.start.0..=self.last_day().0).map(Date);
+        let dates = (self.start.number()..=self.last_day().number()).map(Date::from_number);
         let mut days = Vec::from_iter(dates.map(|date| Day::new(date, vec![1.0; 24])));
         for day in &mut days {
             let kind = DayKind::among(day.date.first(0), 0, calendars);
@@ -305,8 +307,8 @@ impl SwitchOffTest {
         schedule: &Schedule,
     ) -> bool {
         let loads = |first: Date, until: Date| {
-            let evenings = (first.0..until.0)
-                .map(Date)
+            let evenings = (first.number()..until.number())
+                .map(Date::from_number)
                 .filter(|date| self.nights.iter().all(|pair| pair.off != *date));
             Vec::from_iter(evenings.filter_map(|date| night_load(days, schedule, date)))
         };

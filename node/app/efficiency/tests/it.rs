@@ -8,16 +8,16 @@ mod potential;
 #[path = "it/switch_off.rs"]
 mod switch_off;
 
-use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{Daily, Day, Sample};
 use wattle_efficiency::demand::{DemandBasis, DemandTerms};
 use wattle_efficiency::findings::FindingKind;
 use wattle_efficiency::inputs::{Inputs, Measure};
 use wattle_efficiency::report::{EfficiencyReport, Site};
 use wattle_efficiency::savings::SavingsStatus;
+use wattle_words::date::Date;
 
 /// 2024-01-01, a Monday.
-const FIRST: Date = Date(19_723);
+const FIRST: Date = Date(jiff::civil::date(2024, 1, 1));
 
 fn daily(days: i32, value: impl Fn(i32) -> f64) -> Daily {
     (0..days).map(|day| (FIRST.plus(day), value(day))).collect()

@@ -12,7 +12,7 @@ use crate::list::ListRow;
 use crate::number::{self, NumberError};
 use crate::options::{DecimalSign, ReadOptions, column_option};
 use crate::records::{self, Body, Field};
-use crate::{stamp, words};
+use crate::{cell, stamp, words};
 
 mod evidence;
 pub(crate) mod marks;
@@ -86,6 +86,8 @@ enum Role {
     Status,
 }
 
+const MONEY_ROLES: [Role; 4] = [Role::Credit, Role::Debit, Role::Amount, Role::Balance];
+
 /// Where several columns have one role, earlier aliases take precedence.
 pub(crate) const FIELDS: [Field; 12] = [
     field(
@@ -146,8 +148,12 @@ const fn field(name: &'static str, aliases: &'static str) -> Field {
 /// [`FileError`], also if the file does not show which amounts were received.
 pub fn bank_statement(bytes: &[u8], options: &ReadOptions) -> Result<BankStatement, FileError> {
     records::with_body(bytes, &FIELDS, options, |mut body| {
-        let layout =
+        let mut layout =
             Layout::of(&mut body, options).map_err(|reason| reason.at(body.header_line))?;
+        // A bank may quote numbers with a decimal comma in a comma-separated file.
+        body.usual_sign = body.usual_sign.filter(|sign| *sign == DecimalSign::Comma);
+        layout.decimals = body.decimal_sign(options, &layout.columns_of(&MONEY_ROLES), &[])?;
+
         let mut entries = Vec::new();
         let mut rows = Vec::new();
         for row in body.data {
@@ -184,6 +190,8 @@ struct Layout<'a> {
     unknown: Vec<usize>,
     headers: Vec<String>,
     decimals: DecimalSign,
+    /// Whether a note gives all amounts in units of ten thousand.
+    is_in_myriads: bool,
     /// Whether the amount column shows the direction by its sign.
     is_signed: bool,
     merchant: Option<Merchant>,
@@ -242,6 +250,7 @@ impl<'a> Layout<'a> {
             unknown,
             headers: headers.clone(),
             decimals: DecimalSign::Point,
+            is_in_myriads: body.notes.unit.as_deref() == Some("万元"),
             is_signed: false,
             merchant,
             options,
@@ -256,16 +265,20 @@ impl<'a> Layout<'a> {
                 columns.retain(|at| assigned[*at].is_some());
             }
         }
-        layout.check(&body.data)?;
-        let mut evidence = number::Evidence::default();
-        for row in &body.data {
-            layout.is_signed |= layout.text(row, Role::Amount).starts_with(['-', '+', '−']);
-            for role in [Role::Credit, Role::Debit, Role::Amount, Role::Balance] {
-                evidence.add(&layout.text(row, role));
-            }
+        // A direction column decides, whatever the user calls a single column of amounts.
+        let credits = &layout.columns[Role::Credit as usize];
+        if layout.has(Role::Direction)
+            && !layout.has(Role::Debit)
+            && credits.iter().any(|at| assigned[*at].is_some())
+        {
+            layout.columns[Role::Amount as usize] =
+                std::mem::take(&mut layout.columns[Role::Credit as usize]);
         }
-        let seen = evidence.sign().filter(|_| evidence.is_certain());
-        layout.decimals = options.decimals.or(seen).unwrap_or(DecimalSign::Point);
+        layout.check(&body.data)?;
+
+        let is_signed =
+            |row: &&ListRow| layout.text(row, Role::Amount).starts_with(['-', '+', '−']);
+        layout.is_signed = body.data.iter().any(is_signed);
         Ok(layout)
     }
 
@@ -273,13 +286,20 @@ impl<'a> Layout<'a> {
         !self.columns[role as usize].is_empty()
     }
 
+    fn columns_of(&self, roles: &[Role]) -> Vec<usize> {
+        let columns = roles.iter().flat_map(|role| &self.columns[*role as usize]);
+        columns.copied().collect()
+    }
+
     fn check(&self, rows: &[&ListRow]) -> Result<(), Reason> {
-        for (role, other) in [(Role::Date, Role::Date), (Role::Credit, Role::Amount)] {
+        for (role, other) in [(Role::Date, Role::Date), (Role::Amount, Role::Credit)] {
             if !self.has(role) && !self.has(other) {
                 let name = FIELDS[role as usize].name;
                 let headers = format!("{:?}", truncate_value(&self.headers.join(",")));
                 let question = tr!("there is no {0} column in {1}", name, headers);
-                return Err(Reason::question(question, [Answer::any_column(name)]));
+                let credit = (other == Role::Credit).then(|| Answer::any_column("credit"));
+                let answers = [Answer::any_column(name)].into_iter().chain(credit);
+                return Err(Reason::question(question, answers));
             }
         }
         for role in [Role::Credit, Role::Debit, Role::Amount] {
@@ -305,9 +325,10 @@ impl<'a> Layout<'a> {
 
     /// The filled cells of a role.
     fn cells(&self, row: &ListRow, role: Role) -> impl Iterator<Item = String> {
-        let cells = self.columns[role as usize]
-            .iter()
-            .map(|at| clean_cell(row, *at));
+        // A payer may write 同上, which says nothing about the row above.
+        let columns = self.columns[role as usize].iter();
+        let columns = columns.filter(move |at| role != Role::Memo || !row.mark(**at).is_ditto);
+        let cells = columns.map(|at| records::cell(row, *at).nfkc().collect::<String>());
         cells.filter(|cell| number::parse(cell, None) != Err(NumberError::Missing))
     }
 
@@ -327,14 +348,19 @@ impl<'a> Layout<'a> {
 
     /// An amount in nano-yuan.
     fn money(&self, row: &ListRow, role: Role) -> Result<Option<i64>, Reason> {
-        self.money_in(&self.text(row, role), self.header(role))
+        let text = self.text(row, role);
+        let mut marks = self.columns[role as usize].iter().map(|at| row.mark(*at));
+        if marks.any(|mark| mark.is_merged) && role != Role::Balance {
+            return Err(cell::merged_quantity(self.header(role), &text));
+        }
+        self.money_in(&text, self.header(role))
     }
 
     fn money_in(&self, cell: &str, header: &str) -> Result<Option<i64>, Reason> {
         let text = wattle_words::amount::without_currency_sign(cell);
         let text = text.replace("CNY", "").replace(['¥', '元'], "");
         let shift = match header {
-            _ if header.contains("万元") => 4,
+            _ if header.contains("万元") || self.is_in_myriads => 4,
             _ if words::split_brackets(header).1 == "分" => -2,
             _ => 0,
         };
@@ -357,13 +383,20 @@ impl<'a> Layout<'a> {
             ..0 => (debit, Source::ReversedDebit),
             _ => (-debit, Source::Words),
         };
+        let mut directions = self.cells(row, Role::Direction);
+        let direction = directions.find_map(|cell| marks::is_incoming(&cell));
         if self.has(Role::Credit) {
+            let source = if direction == Some(false) {
+                Source::Unknown
+            } else {
+                Source::Words
+            };
             return match (
                 self.money(row, Role::Credit)?,
                 self.money(row, Role::Debit)?,
             ) {
                 (None | Some(0), Some(debit)) => Ok(Some(paid(debit))),
-                (credit, None | Some(0)) => Ok(credit.map(|credit| (credit, Source::Words))),
+                (credit, None | Some(0)) => Ok(credit.map(|credit| (credit, source))),
                 _ => Err(self.invalid(
                     row,
                     Role::Credit,
@@ -373,7 +406,7 @@ impl<'a> Layout<'a> {
         }
         if let Some(merchant) = &self.merchant {
             let amount = match merchant.refund_amount.filter(|_| merchant.is_refund(row)) {
-                Some(at) => self.money_in(&clean_cell(row, at), &self.headers[at])?,
+                Some(at) => self.money_in(records::cell(row, at), &self.headers[at])?,
                 None => self.money(row, Role::Amount)?,
             };
             let signed = |amount: i64| {
@@ -386,13 +419,12 @@ impl<'a> Layout<'a> {
             return Ok(amount.map(|it| (signed(it), Source::Words)));
         }
 
-        let mut directions = self.cells(row, Role::Direction);
-        let direction = directions.find_map(|cell| marks::is_incoming(&cell));
+        let has_signs = self.is_signed && !self.has(Role::Direction);
         Ok(self
             .money(row, Role::Amount)?
             .map(|amount| match direction {
                 Some(false) => paid(amount),
-                None if !self.is_signed => (amount, Source::Unknown),
+                None if amount > 0 && !has_signs => (amount, Source::Unknown),
                 _ => (amount, Source::Words),
             }))
     }
@@ -493,14 +525,15 @@ impl<'a> Layout<'a> {
             ));
         }
         let serial = self.text(row, Role::Serial);
-        if serial.to_uppercase().contains("E+") || serial == crate::table::UNCALCULATED {
+        if serial.to_uppercase().contains("E+") || serial == crate::cell::UNCALCULATED {
             return Err(self.invalid(
                 row,
                 Role::Serial,
                 tr!("was rounded by a spreadsheet; import the bank's original file"),
             ));
         }
-        let other = self.unknown.iter().map(|at| records::cell(row, *at));
+        let other = self.unknown.iter().filter(|at| !row.mark(**at).is_ditto);
+        let other = other.map(|at| records::cell(row, *at));
         let other = other.filter(|cell| cell.contains(char::is_alphabetic));
         let other: Vec<String> = other
             .map(|cell| truncate_value(cell).nfkc().collect())
@@ -510,6 +543,10 @@ impl<'a> Layout<'a> {
             .find(|status| !marks::is_success(status));
         let failure =
             failure.or_else(|| other.iter().find(|cell| marks::is_failure(cell)).cloned());
+        // A cash book shows a refund on the side on which a bank shows a receipt.
+        let memo = Vec::from_iter(self.cells(row, Role::Memo)).join(" ");
+        let is_refund = amount > 0 && self.merchant.is_none() && marks::is_refund(&memo);
+        let objection = failure.map(Objection::Status);
 
         let payer = self.text(row, Role::Payer);
         let account = self.text(row, Role::Account);
@@ -525,9 +562,9 @@ impl<'a> Layout<'a> {
             payer,
             account,
             serial,
-            memo: self.cells(row, Role::Memo).collect::<Vec<_>>().join(" "),
+            memo,
             other,
-            objection: failure.map(Objection::Status),
+            objection: objection.or(is_refund.then_some(Objection::Direction)),
         };
         Ok(Some(Entry {
             transaction,
@@ -542,15 +579,6 @@ impl<'a> Layout<'a> {
             .rposition(|header| !header.is_empty())
             .map_or(0, |at| at + 1)
     }
-}
-
-/// A cell without the marks that keep digits as text in a spreadsheet.
-fn clean_cell(row: &ListRow, column: usize) -> String {
-    let cell: String = records::cell(row, column).nfkc().collect();
-    cell.trim_start_matches(['=', '\'', '`'])
-        .trim_matches('"')
-        .trim()
-        .to_owned()
 }
 
 fn unknown_role(role: &str) -> Reason {

@@ -10,6 +10,7 @@ use crate::frame::Frame;
 use crate::layout::Layout;
 use crate::options::{DuplicatePolicy, ReadOptions, Stamps, Zone};
 use crate::price_error::PriceError;
+use crate::qualifier;
 use crate::quarters::to_utc;
 use crate::raw::RawFile;
 use crate::source::Source;
@@ -83,9 +84,12 @@ fn columns(
         .collect();
     match assigned[..] {
         [] => {}
+        // Its factor is then that of all times of day.
+        [at] if frame.minutes[at].is_some()
+            && frame.role_word(at).is_some_and(|own| own.contains('*')) => {}
         [at] if frame.assigned[at]
             .as_deref()
-            .is_some_and(|own| own == role || own == "value") =>
+            .is_some_and(|own| [role, "value"].contains(&qualifier::split_factor(own).0)) =>
         {
             return Ok(assigned);
         }

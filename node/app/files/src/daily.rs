@@ -4,11 +4,14 @@ use std::collections::BTreeMap;
 
 use tr::tr;
 
+use crate::cell::merged_quantity;
 use crate::clock::DAY;
 use crate::error::{FileError, Reason, truncate_value};
-use crate::list::{ListRow, list};
-use crate::number::{self, Evidence};
+use crate::intake::decimal_question;
+use crate::list::{self, ListRow};
+use crate::number::{self, NumberError};
 use crate::options::{DecimalSign, ReadOptions};
+use crate::records::cell;
 use crate::{stamp, weather, words};
 
 const TEMPERATURE: &str = "temp|temperature|temperatur|tavg|气温|温度";
@@ -60,7 +63,7 @@ pub fn daily(
     options: &ReadOptions,
     utc_offset_minutes: i16,
 ) -> Result<DailyTable, FileError> {
-    let rows = list(bytes, options)?;
+    let (rows, usual_sign) = list::with_sign(bytes, options)?;
     let stated = weather::stated_offset(&rows);
     let date = |row: &ListRow| {
         let cells = row.cells.iter().take(3).enumerate();
@@ -97,7 +100,7 @@ pub fn daily(
         for (at, header) in section[0].1.cells.iter().enumerate() {
             let is_assigned = options.columns.iter().any(|(name, _)| name == header);
             if !is_assigned && !data.is_empty() {
-                table.add(header, at, &data, options)?;
+                table.add(header, at, &data, usual_sign, options)?;
             }
         }
     }
@@ -110,6 +113,7 @@ impl DailyTable {
         header: &str,
         at: usize,
         rows: &[(i32, &ListRow)],
+        usual_sign: Option<DecimalSign>,
         options: &ReadOptions,
     ) -> Result<(), FileError> {
         let is_daily = || {
@@ -129,25 +133,40 @@ impl DailyTable {
             }
             _ => return Ok(()),
         };
-        let cells = || {
-            rows.iter()
-                .filter_map(|(date, row)| Some((*date, row.line, row.cells.get(at)?)))
-        };
-        let mut evidence = Evidence::default();
-        cells().for_each(|(.., cell)| evidence.add(cell));
+        let mut cells = Vec::from_iter(rows.iter().map(|(date, row)| (*date, *row, cell(row, at))));
+        if !is_temperature && !has(header, HOLIDAY) {
+            let is_merged = |row: &ListRow| row.mark(at).is_merged;
+            if let Some((_, row, text)) = cells.iter().find(|(_, row, _)| is_merged(row)) {
+                return Err(merged_quantity(header, text).at(row.line));
+            }
+        }
+        cells.retain(|(.., text)| number::parse(text, None) != Err(NumberError::Missing));
+
+        let untyped = cells.iter().filter(|(_, row, _)| !row.mark(at).is_typed);
+        let untyped = Vec::from_iter(untyped.map(|(.., text)| *text));
+        // No temperature is in the thousands.
+        let (large, small) = untyped.split_at(if is_temperature { 0 } else { untyped.len() });
+        let shown = || number::decimal_sign(large, small, usual_sign);
         let sign = options
             .decimals
-            .or(evidence.sign())
-            .or(Some(DecimalSign::Point));
+            .map_or_else(shown, Ok)
+            .map_err(decimal_question)?;
         let mut sums: BTreeMap<i32, (f64, f64)> = BTreeMap::new();
-        for (date, line, cell) in cells() {
+        for (date, row, cell) in cells {
             let millionths = match &cell.to_lowercase()[..] {
-                "" | "-" | "--" | "na" | "n/a" | "nan" | "#num!" | "#n/a" => continue,
+                "#num!" => continue,
                 "true" | "yes" | "是" => Some(1_000_000),
                 "false" | "no" | "否" => Some(0),
-                text => number::parse(text, sign)
-                    .ok()
-                    .and_then(|number| number.shifted(6)),
+                text => number::parse(
+                    text,
+                    Some(if row.mark(at).is_typed {
+                        DecimalSign::Point
+                    } else {
+                        sign
+                    }),
+                )
+                .ok()
+                .and_then(|number| number.shifted(6)),
             };
             let Some(millionths) = millionths else {
                 let question = tr!(
@@ -155,7 +174,7 @@ impl DailyTable {
                     format!("{:?}", truncate_value(cell)),
                     format!("{:?}", truncate_value(header))
                 );
-                return Err(Reason::choice(question, tr!("a number or an empty cell")).at(line));
+                return Err(Reason::choice(question, tr!("a number or an empty cell")).at(row.line));
             };
             let sum = sums.entry(date).or_default();
             *sum = (sum.0 + millionths as f64 / 1e6, sum.1 + 1.0);

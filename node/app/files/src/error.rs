@@ -244,7 +244,7 @@ impl Reason {
     }
 
     pub(crate) fn value(column: &str, value: &str, problem: impl Into<String>) -> Self {
-        if value == crate::table::UNCALCULATED {
+        if value == crate::cell::UNCALCULATED {
             return Reason::Uncalculated;
         }
         Reason::Value {

@@ -3,10 +3,11 @@
 use tr::tr;
 
 use crate::answer::Answer;
+use crate::cell::UNCALCULATED;
 use crate::error::{FileError, Reason, truncate_value};
 use crate::number::{self, NumberError};
 use crate::options::{DateOrder, Filter, ReadOptions, Stamps};
-use crate::table::{Table, UNCALCULATED};
+use crate::table::Table;
 use crate::words::{self, Role};
 use crate::{margin, stamp};
 

@@ -7,6 +7,7 @@ use wattle_formats::registration::{MeterKind, Ratio};
 use wattle_words::language::translated;
 
 use crate::answer::Answer;
+use crate::cell::{self, Cell, UNCALCULATED};
 use crate::clock::DAY;
 use crate::error::{FileError, Reason, truncate_value};
 use crate::flag::{Flag, FlagKind};
@@ -17,7 +18,7 @@ use crate::number::{self, Decimal, NumberError};
 use crate::options::{DateOrder, DecimalSign, ReadOptions, Unit};
 use crate::raw::{Part, Point, Quantity, RawFile};
 use crate::stamp::{self, Stamp, StampError};
-use crate::table::{Cell, Table, UNCALCULATED, text};
+use crate::table::{Table, text};
 use crate::words::{self, Role};
 
 mod labels;
@@ -27,7 +28,7 @@ mod open;
 mod times;
 
 use open::Ambiguity;
-pub(crate) use open::date_order_question;
+pub(crate) use open::{date_order_question, decimal_question};
 use times::RowTimes;
 
 /// The maximum register of a ledger, in thousandths of a watt-hour.
@@ -267,8 +268,20 @@ impl Intake<'_> {
                 None => self.meter(value, group, cells)?,
             };
             self.groups[group].meters[place] = Some(meter);
-            let value = self.scaled(number, meter, cells, value.column, stamp)?;
             let minute = u32::try_from(minute).unwrap_or(0);
+            if cells[value.column].mark.is_merged && layout.plain.is_none() {
+                let series = &self.raw.series[meter.series];
+                if series
+                    .points
+                    .last()
+                    .is_some_and(|point| point.minute == minute)
+                {
+                    continue;
+                }
+                let header = layout.frame.name(value.column);
+                return Err(cell::merged_quantity(&header, text(cells, value.column)).into());
+            }
+            let value = self.scaled(number, meter, cells, value.column, stamp)?;
             self.raw.add(
                 meter.series,
                 Point {
@@ -302,13 +315,6 @@ impl Intake<'_> {
                     --as register for register readings";
                 let reason = self.invalid(cells, self.time_column(), problem);
                 return Err(reason.offering([Answer::Register]));
-            }
-            (Part::Whole, _) if cells[column].is_merged => {
-                return Err(self.invalid(
-                    cells,
-                    column,
-                    "is merged across rows; give each row its own value",
-                ));
             }
             (Part::Whole, Quantity::Energy) if !may_be_total => WATT_HOURS_MAX * 1_000,
             (_, Quantity::Power) => WATT_HOURS_MAX * 4_000,
@@ -447,7 +453,7 @@ impl Intake<'_> {
         let Some(cell) = cells.get(value.column) else {
             return Ok(None);
         };
-        let sign = if cell.is_typed {
+        let sign = if cell.mark.is_typed {
             Some(DecimalSign::Point)
         } else {
             self.options.decimals

@@ -206,6 +206,15 @@ impl Layout {
                 ));
             }
         }
+        if let Some(at) = self
+            .multipliers
+            .first()
+            .filter(|at| self.frame.assigned[**at].is_none())
+        {
+            let titles = self.frame.titles().iter().flat_map(|row| &row.cells);
+            let answers = ["ignore", "multiplier"].map(|role| self.frame.option(*at, role));
+            crate::qualifier::check_ratio(titles.chain(&self.frame.headers), answers)?;
+        }
         // Metadata such as "倍率：80" above the table.
         for row in self
             .frame

@@ -26,6 +26,7 @@
 
 mod answer;
 mod bank;
+mod cell;
 mod clock;
 mod curve;
 mod daily;
@@ -55,6 +56,7 @@ mod options;
 mod parts;
 mod price_error;
 mod prices;
+mod qualifier;
 mod quantity;
 mod quarters;
 mod raw;
@@ -97,6 +99,7 @@ pub use options::{
     UnknownWord, ValueKind, WORDS, Zone,
 };
 pub use prices::{PriceError, PriceOptions, PriceTable, prices};
+pub use qualifier::Qualifier;
 pub use reader::{has_open_quantity, read};
 pub use records::{Field, Records, is_credit_mark, local_time, records};
 pub use series::{BillingRead, Readings, Series, Total, Totals, Values};

@@ -1,10 +1,11 @@
 //! Reads any table as rows of uninterpreted text cells.
 
+use crate::cell::{Mark, UNCALCULATED};
 use crate::error::{FileError, Reason};
 use crate::limits::{DECODED_BYTES_MAX, LIST_BYTES_MAX};
-use crate::options::ReadOptions;
+use crate::options::{DecimalSign, ReadOptions};
 use crate::source::Source;
-use crate::table::{Table, UNCALCULATED};
+use crate::table::Table;
 
 /// A row that is not empty.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -13,13 +14,19 @@ pub struct ListRow {
     pub line: u64,
     /// Its cells without blanks around them.
     pub cells: Vec<String>,
+    marks: Vec<Mark>,
 }
 
 impl ListRow {
     /// A row that was typed instead of read.
     #[must_use]
     pub fn new(line: u64, cells: Vec<String>) -> ListRow {
-        ListRow { line, cells }
+        let marks = Vec::new();
+        ListRow { line, cells, marks }
+    }
+
+    pub(crate) fn mark(&self, column: usize) -> Mark {
+        self.marks.get(column).copied().unwrap_or_default()
     }
 }
 
@@ -35,6 +42,14 @@ impl ListRow {
 /// # Errors
 /// [`FileError`], including for a file without rows.
 pub fn list(bytes: &[u8], options: &ReadOptions) -> Result<Vec<ListRow>, FileError> {
+    with_sign(bytes, options).map(|(rows, _)| rows)
+}
+
+/// The same, and the decimal separator that the table's delimiter implies.
+pub(crate) fn with_sign(
+    bytes: &[u8],
+    options: &ReadOptions,
+) -> Result<(Vec<ListRow>, Option<DecimalSign>), FileError> {
     open(bytes, options)?.read(options, &mut |_| Ok(false), |table, _| {
         let rows = rows(table)?;
         match rows
@@ -43,7 +58,7 @@ pub fn list(bytes: &[u8], options: &ReadOptions) -> Result<Vec<ListRow>, FileErr
         {
             Some(row) => Err(Reason::Uncalculated.at(row.line)),
             None if rows.is_empty() => Err(Reason::NoRows.into()),
-            None => Ok(rows),
+            None => Ok((rows, table.usual_sign())),
         }
     })
 }
@@ -68,8 +83,11 @@ pub(crate) fn rows(table: &mut Table<'_>) -> Result<Vec<ListRow>, FileError> {
         if bytes > DECODED_BYTES_MAX {
             return Err(Reason::DecodesTooLarge.at(line));
         }
-        let cells = cells.iter().map(|cell| cell.trimmed().to_owned()).collect();
-        rows.push(ListRow { line, cells });
+        rows.push(ListRow {
+            line,
+            cells: cells.iter().map(|cell| cell.trimmed().to_owned()).collect(),
+            marks: cells.iter().map(|cell| cell.mark).collect(),
+        });
         Ok(true)
     })?;
     Ok(rows)

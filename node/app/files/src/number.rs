@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use unicode_normalization::UnicodeNormalization;
 
 use crate::options::{DecimalSign, Unit};
-use crate::words;
+use crate::{cell, words};
 
 /// A number with its decimals: `mantissa / 10^decimals`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,11 +28,8 @@ pub(crate) enum NumberError {
 /// Further decimals are ignored. A watt-hour needs six when the unit is MWh.
 const DECIMALS_MAX: usize = 9;
 
-/// Placeholders for a missing value.
-const MISSING: [&str; 16] = [
-    "",
-    "-",
-    "--",
+/// What programs write for a missing value.
+const MISSING: [&str; 10] = [
     "nan",
     "null",
     "none",
@@ -41,9 +38,6 @@ const MISSING: [&str; 16] = [
     "#n/a",
     "#n/v",
     "k.a.",
-    "无",
-    "/",
-    "—",
     "unavailable",
     "unknown",
 ];
@@ -59,7 +53,7 @@ pub(crate) fn parse(text: &str, sign: Option<DecimalSign>) -> Result<Decimal, Nu
         Cow::Owned(text.nfkc().collect::<String>().replace('\u{2212}', "-"))
     };
     let text = text.trim();
-    if MISSING.contains(&&text.to_lowercase()[..]) {
+    if cell::is_blank(text) || MISSING.contains(&&text.to_lowercase()[..]) {
         return Err(NumberError::Missing);
     }
     let (is_negative, digits) = match text.strip_prefix('-') {
@@ -235,6 +229,11 @@ impl Evidence {
         }
     }
 
+    /// Takes a number into account that is never in the thousands, such as a price per kWh.
+    fn add_small(&mut self, text: &str) {
+        self.add(&format!("0{text}"));
+    }
+
     /// Whether some cell can be read in only one way.
     pub(crate) fn is_certain(&self) -> bool {
         self.point || self.comma
@@ -256,6 +255,44 @@ impl Evidence {
                 _ => None,
             },
         }
+    }
+}
+
+/// The decimal separator of a sheet, a list or a statement, from the cells that it stores as text.
+/// The `small` ones are never in the thousands. `usual` is the one that its delimiter implies.
+///
+/// # Errors
+/// A quantity such as `12.000`, if nothing shows what its separator means.
+pub(crate) fn decimal_sign<'a>(
+    quantities: &[&'a str],
+    small: &[&str],
+    usual: Option<DecimalSign>,
+) -> Result<DecimalSign, &'a str> {
+    fn digits(text: &str) -> &str {
+        text.trim_matches(|sign: char| !sign.is_numeric())
+    }
+    let mut evidence = Evidence::default();
+    quantities
+        .iter()
+        .for_each(|text| evidence.add(digits(text)));
+    small
+        .iter()
+        .for_each(|text| evidence.add_small(digits(text)));
+    // A small whole number says nothing here, because each column has its own format.
+    evidence.short = false;
+
+    let mut ambiguous = quantities.iter().map(|text| digits(text));
+    let ambiguous = ambiguous.find(|text| parse(text, None) == Err(NumberError::Ambiguous));
+    // Outside the locales of the semicolon, a comma before three digits groups them.
+    let is_grouped = usual.is_none() && ambiguous.is_some_and(|text| text.contains(','));
+    let shown = evidence
+        .sign()
+        .filter(|_| evidence.is_certain() || !is_grouped);
+    match (shown, ambiguous) {
+        _ if usual == Some(DecimalSign::Point) => Ok(DecimalSign::Point),
+        (Some(sign), _) => Ok(sign),
+        (None, Some(text)) if !is_grouped => Err(text),
+        (None, _) => Ok(DecimalSign::Point),
     }
 }
 
@@ -302,6 +339,11 @@ impl Decimal {
             .checked_add(half.unsigned_abs())?;
         let rounded = i64::try_from(rounded / factor.unsigned_abs()).ok()?;
         Some(if self.mantissa < 0 { -rounded } else { rounded })
+    }
+
+    /// The nearest floating-point number.
+    pub(crate) fn to_f64(self) -> f64 {
+        self.mantissa as f64 / 10_f64.powi(self.decimals)
     }
 
     /// An integer.

@@ -12,6 +12,7 @@ use crate::error::{FileError, Reason};
 use crate::frame::Frame;
 use crate::options::{ReadOptions, Stamps, Unit, Zone};
 pub use crate::price_error::PriceError;
+use crate::qualifier::{self, Notes, Qualifier};
 use crate::words::{self, Role};
 
 /// The user's options for a price table.
@@ -76,7 +77,8 @@ pub fn prices(
         .into());
     }
     let divisor = divisor(&curve, options).map_err(FileError::from)?;
-    let rounded = |value: i64| Price(value.saturating_add(value.signum() * divisor / 2) / divisor);
+    let factor = factor(&curve).map_err(FileError::from)?;
+    let rounded = |value: i64| Price((value as f64 * factor / divisor as f64).round() as i64);
     Ok(PriceTable {
         prices: curve
             .values
@@ -125,6 +127,22 @@ fn column(frame: &Frame, columns: &[usize], name: Option<&str>) -> Option<usize>
         sole_match(columns, is_numeric)
             .or(sole_match(columns, |_| true))
             .filter(|at| !is_volume(*at))
+    }
+}
+
+/// The factor that the user gave the prices. Those before VAT need one.
+fn factor(curve: &Curve) -> Result<f64, Reason> {
+    let frame = &curve.layout.frame;
+    let at = curve.layout.values[0].column;
+    let role = frame.assigned[at].as_deref().unwrap_or_default();
+    if let (_, Some(factor)) = qualifier::split_factor(role) {
+        return qualifier::parse_factor(factor);
+    }
+
+    let notes = Notes::of(frame.titles().iter().flat_map(|row| &row.cells));
+    match Qualifier::before_tax(&frame.headers[at], &notes) {
+        Some(qualifier) => Err(qualifier.question(&frame.headers, at, "price")),
+        None => Ok(1.0),
     }
 }
 

@@ -1,7 +1,7 @@
 //! Reads a meter file from its bytes.
 
 use crate::step::step;
-use crate::{day_columns, list, month_days, months, quantity};
+use crate::{ListRow, cell, day_columns, list, month_days, months, number, quantity, records};
 use tr::tr;
 use wattle_formats::registration::MeterKind;
 use wattle_words::language::translated;
@@ -13,7 +13,9 @@ use crate::flag::Flag;
 use crate::frame::{Frame, TimeLocation};
 use crate::layout::Layout;
 use crate::limits::FILE_BYTES_MAX;
-use crate::options::{ReadOptions, RegisterDay, Stamps, TotalPeriod, Unit, ValueKind, Zone};
+use crate::options::{
+    DecimalSign, ReadOptions, RegisterDay, Stamps, TotalPeriod, Unit, ValueKind, Zone,
+};
 use crate::quarters::{self, Rules};
 use crate::raw::{Quantity, RawFile, RawSeries};
 use crate::source::Source;
@@ -56,6 +58,7 @@ pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileError>
         return file;
     }
 
+    let merged = check_merged(&rows);
     let mut rewritten = day_columns::with_dates(&rows, options)?;
     if rewritten.is_none() && !is_usable {
         rewritten = month_days::with_dates(&rows, options)?;
@@ -66,6 +69,7 @@ pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileError>
     let Some(table) = rewritten else {
         return file;
     };
+    merged?;
     if table.period == Some(TotalPeriod::Month) && file.is_err() {
         check_one_sheet_has_months(bytes, options)?;
     }
@@ -80,6 +84,29 @@ pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileError>
         ..options.clone()
     };
     read_dated(months::as_csv(table.rows).as_bytes(), &options)
+}
+
+/// Rewriting a table loses its merges, so that each of their rows would have the whole quantity.
+fn check_merged(rows: &[ListRow]) -> Result<(), FileError> {
+    let heads = &rows[..rows.len().min(months::HEADER_ROWS_MAX)];
+    let width = heads.iter().map(|row| row.cells.len()).max().unwrap_or(0);
+    // The first column has names or years.
+    for at in 1..width {
+        let mut roles = heads
+            .iter()
+            .filter_map(|row| words::role(records::cell(row, at)));
+        let is_merged = |row: &&ListRow| {
+            let number = number::parse(records::cell(row, at), Some(DecimalSign::Point));
+            row.mark(at).is_merged && number.is_ok()
+        };
+        if let Some(row) = rows.iter().find(is_merged)
+            && roles.all(|role| matches!(role, Role::Energy | Role::Register))
+        {
+            let header = format!("#{}", at + 1);
+            return Err(cell::merged_quantity(&header, records::cell(row, at)).at(row.line));
+        }
+    }
+    Ok(())
 }
 
 fn asks_for_sheet(error: &FileError) -> bool {

@@ -7,7 +7,6 @@ mod units;
 mod vocabulary;
 
 use tr::tr;
-use unicode_normalization::UnicodeNormalization;
 
 use crate::answer::Answer;
 use crate::error::{FileError, Reason, truncate_value};
@@ -15,8 +14,10 @@ use crate::layout::role_name;
 use crate::list::{self, ListRow};
 use crate::margin::{self, Margin};
 use crate::options::{DateOrder, DecimalSign, ReadOptions, Unit, column_option};
-use crate::table::{Table, UNCALCULATED};
-use crate::words;
+use crate::qualifier::{self, Notes, Qualifier};
+use crate::table::Table;
+use crate::{cell, intake, number, words};
+use amounts::Basis;
 use kinds::Kinds;
 use vocabulary::Assignment;
 
@@ -32,6 +33,14 @@ pub struct Field {
     pub aliases: &'static str,
     /// Whether it holds numbers. Their digits are normalized, and they get their header's unit.
     pub is_numeric: bool,
+}
+
+impl Field {
+    /// Whether it holds an amount, an energy or a power, unlike a name, a ratio or a price.
+    fn is_quantity(&self) -> bool {
+        let is_amount = Basis::of_field(self.name) == Some(Basis::Whole);
+        is_amount || notation::is_power(self).is_some() || self.name == "energy"
+    }
 }
 
 /// The data rows of a table.
@@ -89,12 +98,9 @@ pub(crate) struct Body<'a> {
     pub(crate) headers: Vec<String>,
     pub(crate) data: Vec<&'a ListRow>,
     pub(crate) how: Vec<String>,
-    /// Whether a comma in a number can only separate thousands.
-    has_thousands: bool,
-    /// Whether the user says that a point in a number separates thousands.
-    has_thousands_points: bool,
-    /// The scaled or foreign unit of money in a title or a footnote.
-    unusual_unit: Option<String>,
+    /// The decimal separator that the delimiter implies.
+    pub(crate) usual_sign: Option<DecimalSign>,
+    pub(crate) notes: Notes,
     /// The units of energy and power in the titles.
     title_units: Vec<Unit>,
 }
@@ -109,6 +115,29 @@ impl Body<'_> {
         let is_unknown = |at: usize| known_field(&self.headers[at], fields).is_none();
         let assigned = options.assigned(&self.headers, is_unknown)?;
         Ok(vocabulary::propose(self, &assigned, fields))
+    }
+
+    /// The decimal separator of the cells that are stored as text. Both lists hold columns.
+    pub(crate) fn decimal_sign(
+        &self,
+        options: &ReadOptions,
+        quantities: &[usize],
+        prices: &[usize],
+    ) -> Result<DecimalSign, FileError> {
+        let texts = |columns: &[usize]| {
+            let cells = self
+                .data
+                .iter()
+                .flat_map(|row| columns.iter().map(move |at| (row, *at)));
+            let untyped = cells.filter(|(row, at)| !row.mark(*at).is_typed);
+            Vec::from_iter(untyped.map(|(row, at)| cell(row, at)))
+        };
+        let shown = || number::decimal_sign(&texts(quantities), &texts(prices), self.usual_sign);
+        options.decimals.map_or_else(shown, Ok).map_err(|text| {
+            let has_it = |row: &&&ListRow| row.cells.iter().any(|cell| cell.contains(text));
+            let row = self.data.iter().find(has_it);
+            intake::decimal_question(text).at(row.map_or(self.header_line, |row| row.line))
+        })
     }
 
     /// Removes the columns that stand beside the table, and the rows that have nothing else.
@@ -159,16 +188,9 @@ pub(crate) fn with_body<T>(
             }))
         },
         |table, how| {
-            let has_thousands = options.decimals.or(table.usual_sign()) != Some(DecimalSign::Comma);
-            // A workbook stores its numbers with a decimal point, however it shows them.
-            let has_thousands_points = options.decimals == Some(DecimalSign::Comma)
-                && matches!(table, Table::Lines { .. });
             let rows = list::rows(table)?;
-            let mut body = Body {
-                has_thousands,
-                has_thousands_points,
-                ..body(&rows, fields, options, how)?
-            };
+            let mut body = body(&rows, fields, options, how)?;
+            body.usual_sign = table.usual_sign();
             body.drop_margin(&rows, matches!(table, Table::Sheet(_)), fields, options);
             read(body)
         },
@@ -207,6 +229,11 @@ fn body<'a>(
     {
         data = rest;
     }
+    let outside = rows[..at]
+        .iter()
+        .chain(data)
+        .filter(|row| row.cells != head.cells);
+    let notes = Notes::of(outside.flat_map(|row| &row.cells));
     let filter = options.filter(&headers)?;
     let (data, skipped): (Vec<&ListRow>, Vec<&ListRow>) = data.iter().partition(|row| {
         let first = row.cells.iter().find(|cell| !cell.is_empty());
@@ -220,14 +247,9 @@ fn body<'a>(
         headers,
         data,
         how,
-        has_thousands: false,
-        has_thousands_points: false,
+        usual_sign: None,
         title_units: notation::title_units(&rows[..at]),
-        unusual_unit: rows[..at]
-            .iter()
-            .chain(skipped)
-            .flat_map(|row| &row.cells)
-            .find_map(|it| amounts::unusual_unit(it)),
+        notes,
     })
 }
 
@@ -236,24 +258,56 @@ fn read(body: Body<'_>, fields: &[Field], options: &ReadOptions) -> Result<Recor
     let columns =
         columns(&body, fields, options, &mut how).map_err(|it| it.at(body.header_line))?;
     let kinds = Kinds::of(&body, fields, &columns, options);
-    let mut rows = Vec::new();
+    let used = fields.iter().zip(&columns);
+    let used = Vec::from_iter(used.filter_map(|(field, column)| Some((field, (*column)?))));
+    let places = |is_wanted: fn(&Field) -> bool| {
+        let wanted = used.iter().filter(|(field, _)| is_wanted(field));
+        Vec::from_iter(wanted.map(|(_, column)| column.at))
+    };
+    let prices = places(|field| Basis::of_field(field.name) == Some(Basis::Energy));
+    let sign = body.decimal_sign(options, &places(Field::is_quantity), &prices)?;
+
+    let mut rows: Vec<ListRow> = Vec::new();
     for row in &body.data {
-        let value = |(field, column): (&Field, &Option<Column>)| match *column {
-            Some(it) if field.is_numeric => number(
-                &notation::with_decimal_point(cell(row, it.at), &body),
-                &body.headers[it.at],
-                it,
-                body.has_thousands,
-            ),
-            Some(it) => notation::text(cell(row, it.at), it.dates),
-            None => String::new(),
+        let value = |(field, column): (&Field, &Option<Column>)| {
+            let Some(column) = *column else {
+                return Ok(String::new());
+            };
+            let text = cell(row, column.at);
+            let header = &body.headers[column.at];
+            let mark = row.mark(column.at);
+            cell::check(header, text).map_err(|reason| reason.at(row.line))?;
+
+            Ok(
+                if cell::is_blank(text) || mark.is_merged && field.is_quantity() {
+                    String::new()
+                } else if field.is_numeric {
+                    let sign = if mark.is_typed {
+                        DecimalSign::Point
+                    } else {
+                        sign
+                    };
+                    number(
+                        &notation::with_decimal_point(text, sign, body.usual_sign),
+                        header,
+                        column,
+                        field,
+                    )
+                } else {
+                    notation::text(text, column.dates)
+                },
+            )
         };
-        let mut cells: Vec<String> = fields.iter().zip(&columns).map(value).collect();
+        let cells = fields.iter().zip(&columns).map(value);
+        let mut cells = cells.collect::<Result<Vec<String>, FileError>>()?;
         notation::fill_ratio(&mut cells, fields, options);
-        if cells.iter().any(|cell| cell == UNCALCULATED) {
-            return Err(Reason::Uncalculated.at(row.line));
-        }
-        if cells.iter().all(String::is_empty) || words::is_only_total(&cells[0]) {
+        let is_other_tenant = rows.last().is_some_and(|above| {
+            !cells[0].is_empty() && !above.cells[0].is_empty() && above.cells[0] != cells[0]
+        });
+        if cells.iter().all(String::is_empty)
+            || words::is_only_total(&cells[0])
+            || repeats_meter(row, &used, &body.headers, is_other_tenant)?
+        {
             how.push(tr!("line {0}: ignored", row.line));
             continue;
         }
@@ -261,13 +315,37 @@ fn read(body: Body<'_>, fields: &[Field], options: &ReadOptions) -> Result<Recor
         let is_kept = kinds.as_ref().map_or(Ok(true), fill);
         if is_kept.map_err(|it| it.at(row.line))? {
             notation::fill_building(&mut cells, fields, options).map_err(|it| it.at(row.line))?;
-            rows.push(ListRow {
-                line: row.line,
-                cells,
-            });
+            rows.push(ListRow::new(row.line, cells));
         }
     }
     Ok(Records { rows, how })
+}
+
+/// Whether a row only names another room of the meter above, whose registers are merged with it.
+///
+/// # Errors
+/// If a merged quantity cannot be counted once.
+fn repeats_meter(
+    row: &ListRow,
+    used: &[(&Field, Column)],
+    headers: &[String],
+    is_other_tenant: bool,
+) -> Result<bool, FileError> {
+    let filled = used
+        .iter()
+        .filter(|(field, column)| field.is_quantity() && !cell::is_blank(cell(row, column.at)));
+    let (merged, own): (Vec<_>, Vec<_>) =
+        filled.partition(|(_, column)| row.mark(column.at).is_merged);
+    let is_same_meter = merged
+        .iter()
+        .any(|(field, _)| notation::is_power(field) == Some(false));
+
+    match merged.first() {
+        Some((_, column)) if is_other_tenant || is_same_meter && !own.is_empty() => {
+            Err(cell::merged_quantity(&headers[column.at], cell(row, column.at)).at(row.line))
+        }
+        _ => Ok(is_same_meter),
+    }
 }
 
 pub(crate) fn cell(row: &ListRow, column: usize) -> &str {
@@ -392,11 +470,8 @@ fn columns(
             .offering([ignore])
         };
         let role = assigned[at].map(Assignment::of);
-        let factor = role.and_then(|it| it.factor).map(|factor| {
-            let number = factor.parse().ok().filter(|it| (1e-9..=1e9).contains(it));
-            number.ok_or_else(|| ask(tr!("invalid factor {}", truncate_value(factor))))
-        });
-        let factor = factor.transpose()?;
+        let factor = role.and_then(|role| role.factor);
+        let factor = factor.map(qualifier::parse_factor).transpose()?;
         let found = proposed[at];
         let own = units::ListColumn {
             headers,
@@ -426,18 +501,11 @@ fn columns(
             .map(|it| &fields[it])
             .filter(|it| it.is_numeric && factor.is_none())
         {
-            let own = Some(words::split_brackets(header).1).filter(|it| !it.is_empty());
-            let is_bare = cells
-                .clone()
-                .any(|it| it.ends_with(|sign: char| sign.is_ascii_digit()));
-            let qualifier = own
-                .or(body
-                    .unusual_unit
-                    .clone()
-                    .filter(|_| amounts::holds_money(field.name)))
-                .filter(|it| is_bare && !amounts::is_plain(it));
-            if let Some(qualifier) = qualifier {
-                return Err(ask_factor(&qualifier, headers, at, field));
+            let notes = Basis::of_field(field.name).map(|_| &body.notes);
+            if let Some(qualifier) = Qualifier::of(header, notes)
+                && cells.clone().any(|cell| cell.contains(char::is_numeric))
+            {
+                return Err(qualifier.question(headers, at, field.name));
             }
         }
         let column = Column {
@@ -478,26 +546,6 @@ fn columns(
         )),
         _ => notation::complete(&mut columns, body, fields, options).map(|()| columns),
     }
-}
-
-/// Asks by how much a qualifier changes a column's numbers.
-fn ask_factor(qualifier: &str, headers: &[String], at: usize, field: &Field) -> Reason {
-    let [same, myriad, taxed] = ["1", "10000", "1.13"]
-        .map(|it| column_option(headers, at, &format!("{}*{it}", field.name)));
-    Reason::choice(
-        tr!(
-            "the numbers in column {0} are qualified by {1}",
-            format!("{:?}", truncate_value(&headers[at])),
-            format!("{:?}", truncate_value(qualifier))
-        ),
-        tr!(
-            "{0} for units of ten thousand, {1} to add 13% VAT, or {2} to take them as they are",
-            myriad,
-            taxed,
-            same
-        ),
-    )
-    .offering([myriad, taxed, same])
 }
 
 /// Whether a text contains a current transformer's ratio, whose secondary is 5 A or 1 A.
@@ -552,24 +600,17 @@ fn is_unexplained<'a>(
     is_misspelled || !words::is_annotation(header) && !is_counter && cells.clone().any(is_data)
 }
 
-/// A numeric cell with ASCII digits, and with its header's unit if it has none.
-fn number(cell: &str, header: &str, column: Column, has_thousands: bool) -> String {
+/// A numeric cell times its factor, and with its header's unit if it has none.
+fn number(cell: &str, header: &str, column: Column, field: &Field) -> String {
     let factor = column.factor;
-    let mut cell: String = cell.nfkc().collect();
-    let digits = |group: &str| group.bytes().take_while(u8::is_ascii_digit).count();
-    if has_thousands
-        && !cell.starts_with('0')
-        && cell.split(',').skip(1).all(|group| digits(group) == 3)
-    {
-        cell = cell.replace(',', "");
-    }
+    let mut cell = cell.to_owned();
     if cell.contains(['e', 'E'])
         && let Ok(number) = cell.parse::<f64>()
     {
         cell = number.to_string();
     }
     if let Some(factor) = factor {
-        cell = amounts::scaled(&cell, factor);
+        cell = amounts::scaled(&cell, factor, Basis::of_field(field.name));
     }
     // The unit of a price is no unit of energy or power.
     if cell.ends_with(|sign: char| sign.is_ascii_digit()) && !amounts::names_currency(header) {
@@ -583,9 +624,5 @@ fn number(cell: &str, header: &str, column: Column, has_thousands: bool) -> Stri
             _ => {}
         }
     }
-    if matches!(&cell[..], "-" | "--" | "/" | "—" | "无") {
-        String::new()
-    } else {
-        cell
-    }
+    cell
 }

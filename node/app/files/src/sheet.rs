@@ -7,6 +7,7 @@
 mod band_rows;
 mod dates;
 mod header;
+mod merged_rows;
 mod proposals;
 mod role;
 mod rows;
@@ -17,15 +18,17 @@ use serde::{Deserialize, Serialize};
 use tr::tr;
 
 use crate::answer::Answer;
+use crate::cell::Mark;
 use crate::error::{FileError, Reason, truncate_value};
 use crate::frame::Row;
 use crate::header_key::short_hash;
 use crate::limits::DECODED_BYTES_MAX;
 use crate::number;
 use crate::options::{DecimalSign, ReadOptions, column_option};
+use crate::qualifier::{self, Notes, Qualifier};
 use crate::records::amounts::{self, Basis};
 use crate::table::Table;
-use crate::{list, words};
+use crate::{intake, list};
 use header::{Header, MeterRow, Section};
 pub use role::{RowKind, SheetRole};
 use rows::RowReader;
@@ -62,6 +65,8 @@ pub struct BillingSheet {
     pub unused_answers: Vec<String>,
     /// A number whose point may be a decimal point or may separate thousands.
     unclear_number: Option<String>,
+    /// The notes that qualify its amounts.
+    notes: Vec<String>,
 }
 
 /// One column of a billing sheet.
@@ -75,6 +80,10 @@ pub struct SheetColumn {
     pub proposed: Option<SheetRole>,
     /// Why its cells cannot have that role.
     pub objection: Option<String>,
+    /// What changes the meaning of its numbers, so that it needs a factor.
+    pub qualifier: Option<Qualifier>,
+    /// The factor that the user gave it, such as `1.13`.
+    pub factor: Option<String>,
     /// Whether nobody could be asked about it, so that a guess leaves its numbers unbilled.
     pub is_guessed: bool,
     /// Whether it has numbers that are not imported, and that may be amounts.
@@ -204,20 +213,21 @@ impl BillingSheet {
                 (Some(role), _) if is_repeated(role) => {
                     tr!("column {0} is a second {1} column", name, role.label())
                 }
-                _ => continue,
+                (Some(role), _) => {
+                    let open = column
+                        .qualifier
+                        .as_ref()
+                        .filter(|_| column.factor.is_none());
+                    all.extend(open.map(|open| open.question(&headers, at, role.word())));
+                    continue;
+                }
             };
             let mut roles = SheetRole::USUAL.to_vec();
             roles.retain(|role| !role.is_single() || !self.has(*role));
             all.push(Reason::question(text, answers(at, &roles)));
         }
 
-        all.extend(self.unclear_number.as_ref().map(|number| {
-            let text = tr!(
-                "the point in {} may be a decimal point, or separate thousands",
-                number
-            );
-            Reason::question(text, [Answer::DecimalPoint, Answer::DecimalComma])
-        }));
+        all.extend(self.unclear_number.as_deref().map(intake::decimal_question));
         if all.is_empty() {
             all.extend(self.missing_role());
         }
@@ -268,19 +278,20 @@ pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<BillingSheet, FileErr
         sheet.month_of_year = titled.map(|own| own.month);
 
         let rows = header.meter_rows(&cells.rows);
-        sheet.columns = columns(&cells.rows, &header, &rows, options)?;
+        let notes = Notes::of(header.outside(&cells.rows).flat_map(|row| &row.cells));
+        sheet.columns = columns(&cells.rows, &header, &rows, &notes, options)?;
+        sheet.notes = notes.unit.into_iter().chain(notes.statements).collect();
 
-        let mut sign = options.decimals.or(table.usual_sign());
-        if options.decimals.is_none() && sign == Some(DecimalSign::Comma) {
-            (sign, sheet.unclear_number) = semicolon_sign(&sheet.columns, &rows);
-        }
+        let shown = || decimal_sign(&sheet.columns, &rows, &cells, table.usual_sign());
+        let sign = options.decimals.map_or_else(shown, Ok);
+        sheet.unclear_number = sign.err().map(str::to_owned);
 
         let reader = RowReader {
             columns: &sheet.columns,
             cells: &cells,
-            hidden: table.hidden(),
+            hidden: table.hidden()?,
             total_line: header.totals(&cells.rows).next().map(|row| row.line),
-            sign,
+            sign: sign.unwrap_or(DecimalSign::Point),
             options,
         };
         sheet.rows = reader.read(&rows)?;
@@ -297,29 +308,25 @@ pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<BillingSheet, FileErr
     })
 }
 
-/// Semicolons usually go with a decimal comma, unless the numbers show otherwise. If they have
-/// only points that can be either, this also returns one of them.
-fn semicolon_sign(
+/// The decimal separator of the cells that are stored as text, or a number that leaves it open.
+fn decimal_sign<'a>(
     columns: &[SheetColumn],
-    rows: &[MeterRow<'_>],
-) -> (Option<DecimalSign>, Option<String>) {
-    let is_numeric = |role: SheetRole| role.unit().is_some() || role.basis().is_some();
-    let numeric = (0..columns.len()).filter(|at| columns[*at].role.is_some_and(is_numeric));
-    let cells = numeric.flat_map(|at| rows.iter().map(move |meter| meter.row.cell(at)));
-    let mut with_points = cells.clone().filter(|cell| cell.contains('.'));
-    let needs_point = |cell| number::parse(cell, Some(DecimalSign::Comma)).is_err();
-
-    if cells.clone().any(|cell| cell.contains(',')) {
-        (Some(DecimalSign::Comma), None)
-    } else if with_points.clone().any(needs_point) {
-        (Some(DecimalSign::Point), None)
-    } else {
-        (None, with_points.next().map(str::to_owned))
-    }
+    rows: &[MeterRow<'a>],
+    cells: &Cells,
+    usual: Option<DecimalSign>,
+) -> Result<DecimalSign, &'a str> {
+    let texts = |is_wanted: fn(SheetRole) -> bool| {
+        let wanted = (0..columns.len()).filter(|at| columns[*at].role.is_some_and(is_wanted));
+        let all = wanted.flat_map(|at| rows.iter().map(move |meter| (meter.row, at)));
+        let untyped = all.filter(|(row, at)| !cells.mark(row.line, *at).is_typed);
+        Vec::from_iter(untyped.map(|(row, at)| row.cell(at)))
+    };
+    let prices = texts(|role| role.basis() == Some(Basis::Energy));
+    number::decimal_sign(&texts(SheetRole::is_quantity), &prices, usual)
 }
 
 /// A short hash of a sheet's headings, by which answers about it are remembered. Digits are left
-/// out, since headings often name the month.
+/// out, since headings often name the month. A factor must not outlast the note that asked for it.
 /// `None` while the workbook's tab is still a question.
 #[must_use]
 pub fn layout_key(bytes: &[u8], options: &ReadOptions) -> Option<String> {
@@ -328,26 +335,17 @@ pub fn layout_key(bytes: &[u8], options: &ReadOptions) -> Option<String> {
         ..ReadOptions::default()
     };
     let sheet = read(bytes, &tab).ok()?;
-    let headings = Vec::from_iter(
-        sheet
-            .columns
-            .iter()
-            .map(|it| it.header.replace(char::is_numeric, "")),
-    );
+    let headings = sheet.columns.iter().map(|column| &column.header);
+    let headings = headings.chain(&sheet.notes);
+    let headings = Vec::from_iter(headings.map(|text| text.replace(char::is_numeric, "")));
     Some(short_hash(&headings))
 }
 
 /// All cells of a table.
 struct Cells {
     rows: Vec<Row>,
-    /// The cells that repeat a merged one, and those that a workbook stores as numbers, by line.
+    /// The marks of each line.
     marks: BTreeMap<u64, Vec<Mark>>,
-}
-
-#[derive(Clone, Copy, Default)]
-struct Mark {
-    is_merged: bool,
-    is_typed: bool,
 }
 
 impl Cells {
@@ -364,11 +362,8 @@ impl Cells {
                 return Err(Reason::DecodesTooLarge.at(line));
             }
 
-            let mark = |cell: &crate::table::Cell<'_>| Mark {
-                is_merged: cell.is_merged,
-                is_typed: cell.is_typed,
-            };
-            all.marks.insert(line, cells.iter().map(mark).collect());
+            all.marks
+                .insert(line, cells.iter().map(|cell| cell.mark).collect());
             // No heading, name or number is longer, and long texts are slow to classify.
             let cells = cells
                 .iter()
@@ -390,11 +385,12 @@ impl Cells {
 
 fn columns(
     all: &[Row],
-    header: &Header,
+    header_rows: &Header,
     rows: &[MeterRow<'_>],
+    notes: &Notes,
     options: &ReadOptions,
 ) -> Result<Vec<SheetColumn>, Reason> {
-    let headings = header.headings(all);
+    let headings = header_rows.headings(all);
     let headers = Vec::from_iter(headings.iter().map(|heading| heading.whole.clone()));
     let own = rows
         .iter()
@@ -402,16 +398,25 @@ fn columns(
     let rows = Vec::from_iter(own.map(|meter| meter.row));
     let proposals = proposals::roles(&headings, &rows);
     let assigned = options.assigned(&headers, |at| proposals[at].role.is_none())?;
-    let mut titles = header.titles(all).iter().flat_map(|it| &it.cells);
-    let unit_note = titles.find(|title| amounts::unusual_unit(title).is_some());
 
     let column = |(at, header): (usize, &String)| {
         let is_guess = proposals[at].is_guess;
         let proposed = proposals[at].role.filter(|_| !is_guess || !options.can_ask);
-        let role = assigned[at].map(SheetRole::parse).transpose()?.or(proposed);
+        let (word, factor) = assigned[at].map(qualifier::split_factor).unzip();
+        let factor = factor.flatten();
+        factor.map(qualifier::parse_factor).transpose()?;
+        let role = word.map(SheetRole::parse).transpose()?.or(proposed);
+        if role == Some(SheetRole::Ratio) && word.is_none() {
+            let outside = header_rows.outside(all).flat_map(|row| &row.cells);
+            let answers = ["ignore", "ratio"].map(|role| column_option(&headers, at, role));
+            qualifier::check_ratio(outside.chain(&headers), answers)?;
+        }
+
         let cells = Vec::from_iter(rows.iter().map(|it| it.cell(at)));
-        let objection =
-            role.and_then(|it| objection(it, header, &cells, unit_note.map(String::as_str)));
+        let has_numbers = cells.iter().any(|cell| cell.contains(char::is_numeric));
+        let qualifier = role
+            .filter(|role| has_numbers && (role.unit().is_some() || role.basis().is_some()))
+            .and_then(|role| Qualifier::of(header, role.basis().map(|_| notes)));
 
         let by_heading = proposals::by_heading(header);
         let may_be_amount = match by_heading {
@@ -422,7 +427,9 @@ fn columns(
             header: header.clone(),
             role,
             proposed,
-            objection,
+            objection: role.and_then(|role| objection(role, header, &cells)),
+            qualifier,
+            factor: factor.map(str::to_owned),
             is_guessed: is_guess && assigned[at].is_none(),
             is_unexplained: role == Some(SheetRole::Ignore)
                 && may_be_amount
@@ -434,33 +441,10 @@ fn columns(
     headers.iter().enumerate().map(column).collect()
 }
 
-/// Each role has one unit, which the heading, the size of the numbers and a note about an unusual
-/// unit of money must not contradict.
-fn objection(
-    role: SheetRole,
-    header: &str,
-    cells: &[&str],
-    unit_note: Option<&str>,
-) -> Option<String> {
+/// Each role of money has one basis, which the heading and the size of the numbers must not
+/// contradict.
+fn objection(role: SheetRole, header: &str, cells: &[&str]) -> Option<String> {
     let name = format!("{:?}", truncate_value(header));
-    let is_money = role.basis().is_some();
-    if let Some(note) = unit_note.filter(|_| is_money) {
-        return Some(tr!(
-            "the note {0} gives column {1} another unit than CNY, so convert it in the \
-             spreadsheet, and correct the note",
-            format!("{:?}", truncate_value(note)),
-            name
-        ));
-    }
-    let is_myriad =
-        words::unit_shift(header) != 0 && !role.is_text() || is_money && header.contains("万元");
-    if is_myriad {
-        return Some(tr!(
-            "column {} is in another unit than kWh or CNY, so convert it in the spreadsheet",
-            name
-        ));
-    }
-
     let stated = [header]
         .iter()
         .chain(cells)

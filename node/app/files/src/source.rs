@@ -1,13 +1,14 @@
 //! Opens the table of a file, whatever it holds: decodes text or selects a workbook's sheet.
 
 use tr::tr;
+use wattle_formats::saved_text::SavedText;
 use wattle_words::language::translated;
 
 use crate::answer::Answer;
 use crate::error::{FileError, Reason, truncate_value};
 use crate::options::ReadOptions;
 use crate::table::Table;
-use crate::text::{self, Text};
+use crate::text;
 use crate::workbook::Workbook;
 
 /// A question offers this many sheets, which covers three years of months.
@@ -15,7 +16,7 @@ const CHOICES_MAX: usize = 40;
 
 /// An opened file.
 pub(crate) enum Source<'a> {
-    Text(Text<'a>),
+    Text(SavedText<'a>),
     Workbook(Workbook<'a>),
 }
 
@@ -41,7 +42,7 @@ impl<'a> Source<'a> {
         read: impl FnOnce(&mut Table<'_>, Vec<String>) -> Result<T, FileError>,
     ) -> Result<T, FileError> {
         match self {
-            Source::Text(Text { text, encoding }) => {
+            Source::Text(SavedText { text, encoding, .. }) => {
                 match text.trim_start().as_bytes() {
                     [b'<', ..] => return Err(Reason::Foreign("a web page or XML file").into()),
                     [b'{', ..] | [b'[', b'{' | b'[' | b'"' | ..=b' ', ..] => {
@@ -50,7 +51,7 @@ impl<'a> Source<'a> {
                     _ => {}
                 }
                 let mut table = Table::of_text(&text);
-                let how = vec![format!("{}, {encoding}", table.form())];
+                let how = vec![format!("{}, {}", table.form(), encoding.name())];
                 read(&mut table, how)
             }
             Source::Workbook(mut workbook) => {

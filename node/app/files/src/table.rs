@@ -2,55 +2,14 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::io::Read as _;
 
 use tr::tr;
 
-use crate::error::{FileError, Reason, truncate_value};
+use crate::cell::{Cell, RowAbove};
+use crate::error::{FileError, Reason};
 use crate::limits::COLUMNS_MAX;
 use crate::options::DecimalSign;
-
-/// The text of a formula cell without a result. It is an error wherever its value is needed.
-pub(crate) const UNCALCULATED: &str = "#UNCALCULATED!";
-
-/// One cell.
-#[derive(Debug, Clone)]
-pub(crate) struct Cell<'a> {
-    pub(crate) text: Cow<'a, str>,
-    /// Whether the workbook stored it as a number or date. Its text then has a known format: a
-    /// decimal point, or year, month and day.
-    pub(crate) is_typed: bool,
-    /// Whether it repeats the merged cell above it.
-    pub(crate) is_merged: bool,
-}
-
-impl<'a> Cell<'a> {
-    pub(crate) fn text(text: impl Into<Cow<'a, str>>) -> Self {
-        Self {
-            text: text.into(),
-            is_typed: false,
-            is_merged: false,
-        }
-    }
-
-    pub(crate) fn typed(text: String) -> Self {
-        Self {
-            text: Cow::Owned(text),
-            is_typed: true,
-            is_merged: false,
-        }
-    }
-
-    /// Without blanks around it.
-    pub(crate) fn trimmed(&self) -> &str {
-        let text: &str = &self.text;
-        let is_blank = |byte: Option<&u8>| byte.is_none_or(|byte| *byte <= b' ' || *byte >= 0x80);
-        // Nearly every cell begins and ends with a letter or a digit.
-        if is_blank(text.as_bytes().first()) || is_blank(text.as_bytes().last()) {
-            return text.trim_matches(|sign: char| sign.is_whitespace() || sign == '\u{feff}');
-        }
-        text
-    }
-}
 
 /// Whether to go on with the next row.
 pub(crate) type ContinueResult = Result<bool, FileError>;
@@ -64,7 +23,7 @@ pub(crate) trait Rows {
     fn each(&mut self, visit: &mut Visitor<'_>) -> Result<(), FileError>;
 
     /// The numbers of the rows that the workbook hides.
-    fn hidden(&self) -> Option<BTreeSet<u64>>;
+    fn hidden(&self) -> Result<BTreeSet<u64>, FileError>;
 }
 
 /// The trimmed text of a cell, or nothing if the row ends before it.
@@ -75,7 +34,7 @@ pub(crate) fn text<'c>(cells: &'c [Cell<'_>], column: usize) -> &'c str {
 /// Rows that can be gone through several times.
 pub(crate) enum Table<'a> {
     /// Lines of text with a separator.
-    Lines { text: &'a str, separator: u8 },
+    Lines { text: Cow<'a, str>, separator: u8 },
     /// A sheet of a workbook.
     Sheet(&'a mut dyn Rows),
 }
@@ -84,6 +43,20 @@ impl<'a> Table<'a> {
     /// A table of delimited text. The delimiter is detected.
     pub(crate) fn of_text(text: &'a str) -> Self {
         let separator = separator(text);
+
+        // The CSV reader takes a quotation mark after a blank for an ordinary character.
+        let mut text = Cow::Borrowed(text);
+        for start in [char::from(separator), '\n'] {
+            for blank in [' ', '\t']
+                .into_iter()
+                .filter(|blank| *blank != char::from(separator))
+            {
+                let padded = format!("{start}{blank}\"");
+                if text.contains(&padded) {
+                    text = text.replace(&padded, &format!("{start}\"")).into();
+                }
+            }
+        }
         Table::Lines { text, separator }
     }
 
@@ -96,10 +69,10 @@ impl<'a> Table<'a> {
     }
 
     /// The numbers of the rows that a workbook hides.
-    pub(crate) fn hidden(&self) -> BTreeSet<u64> {
+    pub(crate) fn hidden(&self) -> Result<BTreeSet<u64>, FileError> {
         match self {
-            Table::Lines { .. } => BTreeSet::new(),
-            Table::Sheet(sheet) => sheet.hidden().unwrap_or_default(),
+            Table::Lines { .. } => Ok(BTreeSet::new()),
+            Table::Sheet(sheet) => sheet.hidden(),
         }
     }
 
@@ -189,97 +162,50 @@ fn count_unquoted(line: &str, sign: u8) -> usize {
     count
 }
 
-/// Visits the cells of each line. Line numbers match an editor's, whether lines end in LF, CRLF or
-/// CR.
+/// Visits the cells of each line. Line numbers match an editor's.
 fn each_line(text: &str, separator: u8, visit: &mut Visitor<'_>) -> Result<(), FileError> {
-    let bytes = text.as_bytes();
-    let mut cells: Vec<Cell<'_>> = Vec::new();
+    // Only a field whose quotation mark is never closed takes in both of the added line ends.
+    let mut reader = csv::ReaderBuilder::new()
+        .delimiter(separator)
+        .has_headers(false)
+        .flexible(true)
+        .from_reader(text.as_bytes().chain(&b"\n\n"[..]));
+    let mut record = csv::StringRecord::new();
+    let mut above = RowAbove::default();
     let mut line = 1;
-    let mut place = 0;
-    while place < bytes.len() {
-        let first_line = line;
-        cells.clear();
-        loop {
-            let (cell, end) = match opening_quote(bytes, place, separator) {
-                Some(quote) => quoted(text, quote, separator, &mut line)?,
-                None => {
-                    let rest = bytes[place..].iter();
-                    let is_end = |byte: &u8| *byte == separator || matches!(byte, b'\n' | b'\r');
-                    let end = place + rest.take_while(|byte| !is_end(byte)).count();
-                    (Cell::text(&text[place..end]), end)
-                }
-            };
-            if cells.len() == COLUMNS_MAX {
-                return Err(Reason::TooManyColumns.at(line));
-            }
-            cells.push(cell);
-            place = end + 1;
-            if bytes.get(end) != Some(&separator) {
-                if bytes.get(end) == Some(&b'\r') && bytes.get(end + 1) == Some(&b'\n') {
-                    place += 1;
-                }
-                line += 1;
-                break;
-            }
+    let mut start = 0;
+    let mut end = 0;
+
+    while reader.read_record(&mut record).expect("the text is UTF-8") {
+        let next = text.len() - text[end..].trim_start_matches(['\r', '\n']).len();
+        line += line_ends(&text[start..next]);
+        start = next;
+        end = reader.position().byte() as usize;
+        if end == text.len() + 2 {
+            let field = record.iter().next_back().unwrap_or_default();
+            let first = format!("\"{}", field.lines().next().unwrap_or_default());
+            let problem = tr!("has an unclosed quotation mark; close or remove it");
+            return Err(Reason::value(&tr!("the field"), &first, problem).at(line));
         }
-        let is_empty = cells.iter().all(|cell| cell.trimmed().is_empty());
-        if !is_empty && !visit(first_line, &cells)? {
+        if record.len() > COLUMNS_MAX {
+            return Err(Reason::TooManyColumns.at(line));
+        }
+
+        let mut cells = Vec::from_iter(record.iter().map(Cell::text));
+        if cells.iter().all(|cell| cell.trimmed().is_empty()) {
+            continue;
+        }
+        above.resolve(&mut cells);
+        if !visit(line, &cells)? {
             break;
         }
     }
     Ok(())
 }
 
-/// The position of a field's opening quotation mark, if it has one after any leading blanks.
-fn opening_quote(bytes: &[u8], place: usize, separator: u8) -> Option<usize> {
-    let is_blank = |byte: &u8| *byte == b' ' || *byte == b'\t' && separator != b'\t';
-    let blanks = bytes[place..]
-        .iter()
-        .take_while(|byte| is_blank(byte))
-        .count();
-    (bytes.get(place + blanks) == Some(&b'"')).then_some(place + blanks)
-}
-
-/// Parses a quoted field, and returns it with the position of the delimiter or line end after it.
-fn quoted<'a>(
-    text: &'a str,
-    quote: usize,
-    separator: u8,
-    line: &mut u64,
-) -> Result<(Cell<'a>, usize), FileError> {
-    let bytes = text.as_bytes();
-    let start = quote + 1;
-    let mut end = start;
-    let mut has_doubled = false;
-    loop {
-        match (bytes.get(end), bytes.get(end + 1)) {
-            (Some(b'"'), Some(b'"')) => {
-                has_doubled = true;
-                end += 2;
-            }
-            (Some(b'"'), _) => break,
-            (Some(_), _) => end += 1,
-            (None, _) => {
-                let first = text[quote..].lines().next().unwrap_or("");
-                let reason = Reason::Value {
-                    column: tr!("the field"),
-                    value: truncate_value(first),
-                    problem: tr!("has an unclosed quotation mark; close or remove it"),
-                };
-                return Err(reason.at(*line));
-            }
-        }
-    }
-    let inner = &text[start..end];
-    *line += inner.lines().count().saturating_sub(1) as u64;
-    let rest = bytes[end + 1..].iter();
-    let is_end = |byte: &u8| *byte == separator || matches!(byte, b'\n' | b'\r');
-    let after = end + 1 + rest.take_while(|byte| !is_end(byte)).count();
-    let behind = text[end + 1..after].trim();
-    let cell = match (has_doubled, behind.is_empty()) {
-        (false, true) => Cell::text(inner),
-        (_, true) => Cell::text(inner.replace("\"\"", "\"")),
-        (..) => Cell::text(&text[quote..after]),
-    };
-    Ok((cell, after))
+/// How many lines end in a text, whether in LF, CRLF or CR.
+pub(crate) fn line_ends(text: &str) -> u64 {
+    let returns = text.split('\r').skip(1);
+    let alone = returns.filter(|rest| !rest.starts_with('\n'));
+    (text.matches('\n').count() + alone.count()) as u64
 }

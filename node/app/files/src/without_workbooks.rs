@@ -29,7 +29,7 @@ impl Rows for Workbook<'_> {
         match *self.0 {}
     }
 
-    fn hidden(&self) -> Option<BTreeSet<u64>> {
+    fn hidden(&self) -> Result<BTreeSet<u64>, FileError> {
         match *self.0 {}
     }
 }

@@ -49,7 +49,8 @@ pub(crate) enum Role {
 const PARTICIPANT: &str = "participant|participants|tenant|customer|client|company|consumer|\
     prosumer|member|user|participant name|customer name|tenant name|teilnehmer|mieter|kunde|kundin|firma|mitglied|unternehmen|nutzer|参与者|用户|\
     用户名称|用户名|租户|租户名称|客户|客户名称|企业|企业名称|公司|公司名称|户名|\
-    电力用户名称|单位名称|商户|商户名称|用电单位";
+    电力用户名称|单位名称|商户|商户名称|用电单位|承租单位|承租方|承租人|承租企业|承租户|\
+    租赁单位|使用单位|入驻企业|入驻单位|lessee";
 const BUILDING: &str = "building|buildings|site|hall|house|location|place|gebäude|gebaeude|halle|\
     standort|haus|objekt|ort|建筑|建筑物|楼宇|楼栋|厂房|楼|位置|地点|安装位置|站点";
 const METER: &str = "meter|meters|meter id|meter no|meter number|meter name|meter point|mpan|mprn|nmi|meter serial number|\
@@ -153,7 +154,7 @@ pub(crate) fn role(header: &str) -> Option<Role> {
     if header.is_empty() {
         return None;
     }
-    let (name, unit) = split_unit(header);
+    let (name, unit) = split_unit(crate::qualifier::without_applied_ratio(header));
     let word = plain(&name);
     if word.is_empty() {
         return unit.map(|_| Role::Energy);

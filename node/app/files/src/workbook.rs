@@ -7,17 +7,20 @@ use calamine::{
     CellErrorType, DataRef, Dimensions, ExcelDateTime, Reader, Sheet, SheetType, SheetVisible, Xls,
     Xlsx,
 };
+use tr::tr;
 use zip::ZipArchive;
 
-use crate::error::{FileError, Reason};
+use crate::cell::{Cell, UNCALCULATED};
+use crate::error::{FileError, Reason, truncate_value};
 use crate::limits::{UNPACKED_BYTES_FREE, UNPACKED_BYTES_MAX, UNPACKED_TIMES_MAX};
 use crate::options::ReadOptions;
-use crate::table::{Cell, Rows, UNCALCULATED, Visitor};
+use crate::table::{Rows, Visitor};
 
-mod hidden;
 mod legacy;
+mod parts;
 mod rows;
 
+use parts::Parts;
 use rows::Assembler;
 
 /// A workbook with one sheet selected.
@@ -53,7 +56,7 @@ impl<'a> Workbook<'a> {
         };
         Ok(Some(Self {
             awaits_calculation: matches!(format, Format::Xlsx(_))
-                && awaits_calculation(bytes) == Some(true),
+                && Parts::open(bytes)?.awaits_calculation()?,
             bytes,
             format,
             sheet: String::new(),
@@ -85,13 +88,6 @@ impl<'a> Workbook<'a> {
     }
 }
 
-fn awaits_calculation(bytes: &[u8]) -> Option<bool> {
-    let mut archive = ZipArchive::new(Cursor::new(bytes)).ok()?;
-    let text = io::read_to_string(archive.by_name("xl/workbook.xml").ok()?).ok()?;
-    let (_, value) = text.split_once("fullCalcOnLoad=")?;
-    Some(value.get(1..)?.starts_with(['1', 't']))
-}
-
 /// Measures the unpacked size by decompressing every part, because the sizes that an archive
 /// declares may be false.
 fn check_parts(bytes: &[u8], most: u64) -> Result<(), FileError> {
@@ -101,9 +97,7 @@ fn check_parts(bytes: &[u8], most: u64) -> Result<(), FileError> {
     if archive.index_for_name("mimetype").is_some() {
         return Err(Reason::Foreign("an OpenDocument file").into());
     }
-    if archive.index_for_name("xl/workbook.xml").is_none()
-        && archive.index_for_name("[Content_Types].xml").is_none()
-    {
+    if parts::find(&archive, parts::ROOT).is_none() {
         return Err(Reason::Foreign("an archive of files").into());
     }
     let mut left = most;
@@ -124,6 +118,13 @@ fn check_parts(bytes: &[u8], most: u64) -> Result<(), FileError> {
 
 fn broken(error: impl ToString) -> FileError {
     Reason::Workbook(error.to_string()).into()
+}
+
+fn missing(part: &str) -> FileError {
+    broken(tr!(
+        "its part {} is missing",
+        format!("{:?}", truncate_value(part))
+    ))
 }
 
 impl Rows for Workbook<'_> {
@@ -152,11 +153,18 @@ impl Rows for Workbook<'_> {
         rows.flush().map(drop)
     }
 
-    fn hidden(&self) -> Option<BTreeSet<u64>> {
-        let index = |all: &[Sheet]| all.iter().position(|sheet| sheet.name == self.sheet);
+    fn hidden(&self) -> Result<BTreeSet<u64>, FileError> {
+        let index = |all: &[Sheet]| {
+            all.iter()
+                .take_while(|sheet| sheet.name != self.sheet)
+                .count()
+        };
         match &self.format {
-            Format::Xlsx(book) => hidden::rows(self.bytes, index(book.sheets_metadata())?),
-            Format::Xls(book) => legacy::hidden_rows(self.bytes, index(book.sheets_metadata())?),
+            Format::Xlsx(book) => {
+                Parts::open(self.bytes)?.hidden_rows(index(book.sheets_metadata()))
+            }
+            Format::Xls(book) => legacy::hidden_rows(self.bytes, index(book.sheets_metadata()))
+                .ok_or_else(|| missing(&self.sheet)),
         }
     }
 }
@@ -207,7 +215,7 @@ mod tests {
     #[test]
     fn workbook_that_decompresses_beyond_the_size_limit_is_rejected() {
         let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
-        for name in ["xl/workbook.xml", "xl/worksheets/sheet1.xml"] {
+        for name in [parts::ROOT, "xl/worksheets/sheet1.xml"] {
             archive
                 .start_file(name, SimpleFileOptions::default())
                 .unwrap();

@@ -314,3 +314,52 @@ fn merchant_statements_give_gross_payments_with_their_refunds_and_fees() {
         );
     }
 }
+
+#[test]
+fn direction_column_decides_and_an_unknown_word_holds_its_row() {
+    let read = |header: &str, direction: &str, words: &[&str]| {
+        let text = format!(
+            "交易日期,交易类型,{header},对方户名\n2027-01-03,{direction},1200.00,甲\n\
+             2027-01-04,冲正,-15.00,银行\n"
+        );
+        let all = bank_statement(text.as_bytes(), &options(words))?.transactions;
+        Ok::<_, wattle_files::FileError>((all[0].amount.0 > 0, all[0].objection.clone()))
+    };
+    let advice = read("实付金额", "支出", &[]).unwrap_err().answers[0].option();
+    assert_eq!(advice, "column:NAME=amount");
+
+    let held = (true, Some(Objection::Direction));
+    for (direction, expected) in [
+        ("转账收入", (true, None)),
+        ("汇入", (true, None)),
+        ("支出", (false, None)),
+        ("转账支出", (false, None)),
+        ("汇出", (false, None)),
+        ("代发", held.clone()),
+        ("", held.clone()),
+    ] {
+        for role in ["amount", "credit"] {
+            let option = format!("column:实付金额={role}");
+            assert_eq!(
+                read("实付金额", direction, &[&option]),
+                Ok(expected.clone()),
+                "{direction}"
+            );
+        }
+    }
+    assert_eq!(read("收入金额", "网银", &[]), Ok((true, None)));
+    assert_eq!(read("收入金额", "支出", &[]), Ok(held));
+}
+
+#[test]
+fn receipt_is_held_if_a_later_row_may_reverse_it_or_its_memo_names_a_refund() {
+    let header = "交易日期,流水号,对方户名,借贷标志,金额,摘要\n2027-01-05,A1,甲厂,贷,80,电费";
+    for (row, expected) in [
+        ("2027-01-06,A2,,借,80,冲正A1", [None, Some(-80)]),
+        ("2027-01-06,A2,甲厂,冲正,80,电费", [None, None]),
+        ("2027-01-06,A2,乙店,冲正,80,电费", [Some(80), None]),
+        ("2027-01-06,A2,乙店,贷,30,退电费", [Some(80), None]),
+    ] {
+        assert_eq!(credited(&format!("{header}\n{row}\n")), expected, "{row}");
+    }
+}

@@ -4,6 +4,7 @@
 
 mod assumptions;
 mod banks;
+mod cell_forms;
 mod clock_changes;
 mod columns;
 mod encodings;

@@ -2,7 +2,7 @@
 
 use std::io::{Cursor, Read, Write};
 
-use wattle_files::{ReadOptions, Reason, list, read};
+use wattle_files::{ReadOptions, Reason, list, read, sheet};
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
@@ -156,7 +156,11 @@ fn an_error_names_the_sheet_and_the_row() {
 }
 
 /// The workbook with a text replaced in all of its parts.
-fn edited(bytes: &[u8], from: &str, to: &str) -> Vec<u8> {
+pub(crate) fn edited(bytes: &[u8], from: &str, to: &str) -> Vec<u8> {
+    repacked(bytes, str::to_owned, |text| text.replace(from, to))
+}
+
+fn repacked(bytes: &[u8], name: fn(&str) -> String, edit: impl Fn(&str) -> String) -> Vec<u8> {
     let mut old = zip::ZipArchive::new(Cursor::new(bytes)).unwrap();
     let mut new = ZipWriter::new(Cursor::new(Vec::new()));
     for index in 0..old.len() {
@@ -164,11 +168,11 @@ fn edited(bytes: &[u8], from: &str, to: &str) -> Vec<u8> {
         let mut text = String::new();
         part.read_to_string(&mut text).unwrap();
         new.start_file(
-            String::from_utf8_lossy(part.name_raw()),
+            name(&String::from_utf8_lossy(part.name_raw())),
             SimpleFileOptions::default(),
         )
         .unwrap();
-        new.write_all(text.replace(from, to).as_bytes()).unwrap();
+        new.write_all(edit(&text).as_bytes()).unwrap();
     }
     new.finish().unwrap().into_inner()
 }
@@ -209,6 +213,35 @@ fn workbook_with_uncalculated_formulas_is_rejected() {
     );
     assert_eq!(total(&pending, &[]), Err(Reason::Uncalculated));
     assert_eq!(total(&pending, &["cached-formulas"]), Ok(3_000));
+}
+
+#[test]
+fn hidden_rows_and_pending_formulas_are_found_however_the_parts_are_named() {
+    let with = |cell| {
+        let rows: &[&[&str]] = &[&["租户", "上月读数", "本月读数"], &["mill", cell, "3000"]];
+        let book = edited(&workbook(&[("a", rows)]), "<row>", "<row hidden=\"1\">");
+        edited(
+            &book,
+            "</sheets>",
+            "</sheets><calcPr fullCalcOnLoad = 'true'/>",
+        )
+    };
+    let read = |bytes: &[u8]| sheet::read(bytes, &options(&[])).map_err(|error| error.reason);
+
+    let packings = [
+        <[u8]>::to_vec as fn(&[u8]) -> Vec<u8>,
+        |bytes| repacked(bytes, |name| name.replace('/', "\\"), str::to_owned),
+        |bytes| repacked(bytes, str::to_uppercase, str::to_owned),
+        |bytes| {
+            let moved = |text: &str| text.replace("xl/", "data/").replace("workbook.", "book.");
+            repacked(bytes, moved, moved)
+        },
+    ];
+    for pack in packings {
+        assert!(read(&pack(&with("1000"))).unwrap().rows[0].is_hidden);
+        let pending = pack(&with("<c><f>400+600</f><v>0</v></c>"));
+        assert_eq!(read(&pending).unwrap_err(), Reason::Uncalculated);
+    }
 }
 
 #[test]

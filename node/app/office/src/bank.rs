@@ -1,5 +1,6 @@
 //! Decides whose payment each bank transaction is, and whether the ledger already has it.
 
+mod clues;
 mod purpose;
 mod refunds;
 
@@ -18,8 +19,11 @@ use wattle_formats::hash::sha256;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
 use wattle_reports::account::{Customer, bill_number, fen};
-use wattle_reports::payment::{Date, Payment};
+use wattle_reports::payment::Payment;
+use wattle_words::date::Date;
 use wattle_words::shown;
+
+use clues::{Clues, Index};
 
 /// Shorter transaction numbers may restart every day.
 const UNIQUE_SERIAL_BYTES: usize = 10;
@@ -125,6 +129,7 @@ pub fn rows(
             held: false,
             due: None,
         };
+        let clues = Clues::of(one, &index);
         match assigned.get(&one.line) {
             Some(None) => row.status = Status::Ignored,
             Some(id) => row.participant = *id,
@@ -132,8 +137,8 @@ pub fn rows(
                 row.stop(tr!("an earlier row is identical"))
             }
             None => {
-                row.identify(one, &index);
-                row.examine(one, customers, &context);
+                row.identify(one, &clues, index.landlord);
+                row.examine(one, &clues, customers, &context);
             }
         }
 
@@ -145,7 +150,7 @@ pub fn rows(
         } else if is_repeated && !one.serial.is_empty() {
             (row.status, row.remark) = (Status::Duplicate, None);
         } else {
-            row.compare(&payments, assigned.get(&one.line).copied());
+            row.compare(&payments, &clues, assigned.get(&one.line).copied());
         }
         row.held &= row.status == Status::Conflict;
         rows.push(row);
@@ -271,7 +276,7 @@ fn references(all: &[Transaction]) -> Vec<(String, bool)> {
     let scope = |one: &Transaction| {
         (
             one.serial.clone(),
-            (one.serial.len() < UNIQUE_SERIAL_BYTES).then_some(one.date),
+            (!is_unique(&one.serial)).then_some(one.date),
         )
     };
     let mut sharing: BTreeMap<_, BTreeSet<String>> = BTreeMap::new();
@@ -298,6 +303,11 @@ fn references(all: &[Transaction]) -> Vec<(String, bool)> {
         (reference, *count > 1 && !is_resent)
     };
     all.iter().map(reference).collect()
+}
+
+/// Whether a transaction number is one that a bank gives only once.
+fn is_unique(serial: &str) -> bool {
+    serial.len() >= UNIQUE_SERIAL_BYTES && serial.contains(|sign| sign != '0')
 }
 
 /// A name or number without differences of width, case, spacing and punctuation.
@@ -369,38 +379,6 @@ pub fn total(rows: &[Row]) -> i128 {
     new.map(|row| i128::from(row.amount.0)).sum()
 }
 
-type CustomerLookup = BTreeMap<String, BTreeSet<ParticipantId>>;
-
-/// Customers by everything that identifies them on a statement.
-#[derive(Default)]
-struct Index {
-    accounts: CustomerLookup,
-    names: CustomerLookup,
-    bills: CustomerLookup,
-    landlord: Option<ParticipantId>,
-}
-
-impl Index {
-    fn of(customers: &[Customer]) -> Index {
-        let mut index = Index::default();
-        for customer in customers {
-            let add = |lookup: &mut CustomerLookup, text: &str| {
-                lookup.entry(plain(text)).or_default().insert(customer.id)
-            };
-            add(&mut index.accounts, &customer.party.bank_account);
-            add(&mut index.names, &customer.party.legal_name);
-            add(&mut index.names, &customer.name);
-            for bill in &customer.invoices.invoices {
-                add(&mut index.bills, &bill_number(bill.month, customer.id));
-            }
-            index.landlord = index
-                .landlord
-                .or(customer.is_landlord.then_some(customer.id));
-        }
-        index
-    }
-}
-
 impl Row {
     /// The action that records a new payment.
     pub fn deposit(&self) -> Option<Action> {
@@ -436,6 +414,7 @@ impl Row {
     fn examine(
         &mut self,
         one: &Transaction,
+        clues: &Clues,
         customers: &[Customer],
         context: &purpose::Context<'_>,
     ) {
@@ -451,53 +430,23 @@ impl Row {
             return;
         };
         let objection = one.objection.as_ref().map(objection_text);
-        if let Some(remark) = objection.or_else(|| purpose::hold_reason(one, payer, context)) {
+        let is_vouched =
+            clues.knows_payer() || clues.has_whole_number && context.is_due(one, payer);
+        let stranger = (!is_vouched).then(|| {
+            tr!("the payer is unknown, and only a number in its text resembles this tenant's bill")
+        });
+        let remark = objection.or(stranger);
+        if let Some(remark) = remark.or_else(|| purpose::hold_reason(one, payer, context)) {
             self.stop(remark);
             self.held = true;
         }
     }
 
     /// Matches the row if account, name and bill number all agree, as far as they are known.
-    fn identify(&mut self, one: &Transaction, index: &Index) {
-        let account = plain(&one.account);
-        let name = plain(&one.payer);
-        let texts = one.other.iter().chain([&one.memo]);
-        let numbers =
-            texts.flat_map(|text| text.split(|sign: char| !sign.is_ascii_digit() && sign != '-'));
-
-        let find = |lookup: &CustomerLookup, text: &str| {
-            lookup
-                .get(text)
-                .filter(|_| !text.is_empty())
-                .cloned()
-                .unwrap_or_default()
-        };
-        let clues = [
-            find(&index.accounts, &account),
-            if name.is_empty() {
-                // The payer's column may have a header that is not known.
-                one.other
-                    .iter()
-                    .flat_map(|cell| find(&index.names, &plain(cell)))
-                    .filter(|id| Some(*id) != index.landlord)
-                    .collect()
-            } else {
-                find(&index.names, &name)
-            },
-            numbers
-                .flat_map(|number| find(&index.bills, &plain(number)))
-                .collect(),
-        ];
-
-        let quoted = clues[2].len();
-        let found = clues
-            .into_iter()
-            .filter(|ids| !ids.is_empty())
-            .reduce(|a, b| &a & &b);
-
+    fn identify(&mut self, one: &Transaction, clues: &Clues, landlord: Option<ParticipantId>) {
         let memo = format!(" {} ", one.memo.to_lowercase());
-        match found.map(Vec::from_iter).as_deref() {
-            None if name.is_empty()
+        match clues.candidates().as_deref() {
+            None if plain(&one.payer).is_empty()
                 && ["结息", "利息", "interest"]
                     .iter()
                     .any(|it| memo.contains(it)) =>
@@ -505,8 +454,8 @@ impl Row {
                 self.status = Status::Ignored
             }
             None => self.status = Status::Unmatched,
-            Some([id]) if index.landlord == Some(*id) => self.status = Status::Ignored,
-            Some([id]) if quoted <= 1 => self.participant = Some(*id),
+            Some([id]) if landlord == Some(*id) => self.status = Status::Ignored,
+            Some([id]) if clues.quoted.len() <= 1 => self.participant = Some(*id),
             Some(_) => self.stop(tr!("the payer and the memo fit more than one tenant")),
         }
     }
@@ -515,31 +464,48 @@ impl Row {
     fn compare(
         &mut self,
         payments: &[RecordedPayment<'_>],
+        clues: &Clues,
         assigned: Option<Option<ParticipantId>>,
     ) {
         let is_same = |payment: &Payment| {
             payment.amount.0 > 0
                 && payment.reference.trim_end_matches(PART_MARK)
                     == self.reference.trim_end_matches(PART_MARK)
-                && (payment.date == self.date
-                    || !payment.is_dated
-                    || self.reference.len() >= UNIQUE_SERIAL_BYTES)
+                && (payment.date == self.date || !payment.is_dated || is_unique(&self.reference))
         };
         let mut same: Vec<_> = payments.iter().filter(|(_, it)| is_same(it)).collect();
-        // Without a number or a payer's column, two tenants' equal payments get the same reference.
-        if let Some((_, other)) = same.first().copied()
-            && self.payer.is_empty()
-            && self.reference.starts_with("bank-")
-            && let Some(own) = self.participant
-        {
-            let is_reversed = same.iter().all(|(id, it)| *id != own || it.reversed);
-            if same.iter().all(|(id, _)| *id != own) {
-                if assigned.is_none() {
-                    self.stop(possible_duplicate_text(other));
-                }
+        let Some((_, other)) = same.first().copied() else {
+            return;
+        };
+
+        // Two tenants' payments can have one reference: accounts number their rows, some banks
+        // print zeros, and without a number or a payer's column equal amounts have one hash.
+        let is_hash = self.reference.starts_with("bank-");
+        let is_shared = if is_hash {
+            self.payer.is_empty()
+        } else {
+            !is_unique(&self.reference)
+        };
+        let is_named = |id| clues.candidates().is_some_and(|named| named == [id]);
+        let is_open = |id| is_shared || !is_hash && is_named(id);
+        let is_recorded = |own| same.iter().any(|(id, _)| *id == own);
+        match self.participant {
+            Some(own) if is_open(own) && is_recorded(own) => {
+                let is_reversed = same
+                    .iter()
+                    .all(|(id, payment)| *id != own || payment.reversed);
+                same.retain(|(id, _)| *id == own || is_reversed);
+            }
+            Some(own) if is_open(own) && assigned.is_some() => return,
+            Some(own) if is_open(own) => {
+                self.stop(possible_duplicate_text(other));
+                self.held = true;
                 return;
             }
-            same.retain(|(id, _)| *id == own || is_reversed);
+            None if is_shared && !is_hash && assigned.is_none() => {
+                return self.stop(possible_duplicate_text(other));
+            }
+            _ => {}
         }
 
         let Some((owner, latest)) = same.iter().max_by_key(|(_, it)| (!it.reversed, it.leaf))

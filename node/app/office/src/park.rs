@@ -14,7 +14,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::units::Money;
 use wattle_reports::account::Customer;
-use wattle_reports::payment::Date;
+use wattle_words::date::Date;
 use wattle_words::moment;
 
 use crate::plan::Refusal;

@@ -3,8 +3,8 @@
 use std::io;
 
 use rust_xlsxwriter::{DocProperties, ExcelDateTime, Format, Workbook, XlsxError};
-use wattle_reports::payment::Date;
 use wattle_reports::sheet::{Cell, Sheet};
+use wattle_words::date::Date;
 use wattle_words::{terminal, text::printable};
 
 /// The day before serial date 1, allowing for Excel's 29 February 1900.

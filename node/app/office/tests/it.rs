@@ -24,6 +24,7 @@ mod it {
     mod office;
     mod oversight;
     mod own_files;
+    mod payers;
     mod physical;
     mod price_basis;
     mod purchases;

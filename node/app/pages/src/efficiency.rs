@@ -3,7 +3,6 @@
 use maud::{Markup, html};
 use tr::tr;
 use wattle_efficiency::chart::{Chart, Quantity};
-use wattle_efficiency::date::Date;
 use wattle_efficiency::evidence::Evidence;
 use wattle_efficiency::hours::OpeningHours;
 use wattle_efficiency::limits::NAME_CHARS_MAX;
@@ -11,6 +10,7 @@ use wattle_efficiency::report::EfficiencyReport;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::point::PointId;
 use wattle_reports::labels::shown_name;
+use wattle_words::date::Date;
 use wattle_words::document::{Block, Document};
 
 use crate::frame::Content;

@@ -10,7 +10,8 @@ use wattle_market::invoice::round_to_fen;
 use wattle_words::moment;
 
 use crate::labels::charge_name;
-use crate::payment::{Date, Payment};
+use crate::payment::Payment;
+use wattle_words::date::Date;
 
 /// Days from a bill's date to its due date, unless the tenant list states others.
 pub const PAYMENT_DAYS: u16 = 15;

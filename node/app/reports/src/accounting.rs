@@ -17,7 +17,7 @@ use wattle_words::document::Document;
 
 use crate::account::{Customer, Entry, EntryKind, bill_number};
 use crate::invoice::{Bill, Item, note_document, vat};
-use crate::payment::Date;
+use wattle_words::date::Date;
 
 /// The default [`Settings`] as TOML, with their sources.
 pub const DEFAULTS: &str = include_str!("../accounting.toml");

@@ -20,8 +20,8 @@ use wattle_market::units::Money;
 
 use crate::account::{Customer, EntryKind, bill_number, fen};
 use crate::changes::ChangeDetails;
-use crate::payment::Date;
 use crate::receivables::Receivable;
+use wattle_words::date::Date;
 
 /// A balance is low if it lasts fewer days.
 pub(crate) const LOW_DAYS: u64 = 7;

@@ -8,7 +8,7 @@ use wattle_words::shown;
 
 use crate::account::{Customer, EntryKind, fen};
 use crate::overview::Dues;
-use crate::payment::Date;
+use wattle_words::date::Date;
 
 const YUAN: i128 = 1_000_000_000;
 

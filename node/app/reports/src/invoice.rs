@@ -46,7 +46,6 @@ use crate::account::{Customer, Entry, EntryKind, PAYMENT_DAYS, bill_number, fen,
 use crate::energy::{self, PurchasesAndSales};
 use crate::estimates::Estimates;
 use crate::footprint::Footprint;
-use crate::payment::Date;
 use crate::price_basis::PriceBasis;
 use crate::receivables;
 use crate::sheet::{Cell, Sheet};
@@ -59,6 +58,7 @@ pub use items::Item;
 pub(crate) use items::{band, vat};
 pub use meters::ratio;
 pub use previous::BillChange;
+use wattle_words::date::Date;
 
 /// A bill with its parties, lines and account balance. Amounts are nano-yuan in whole fen.
 #[derive(Debug, Serialize)]

@@ -29,7 +29,7 @@ use wattle_words::moment::of_month;
 use crate::account::{Customer, EntryKind};
 use crate::changes::ChangeDetails;
 use crate::invoice::{Bill, note_document};
-use crate::payment::Date;
+use wattle_words::date::Date;
 
 /// Every account that some verified entries describe.
 #[derive(Debug)]

@@ -7,9 +7,9 @@ use wattle_market::interval::LocalMonth;
 use crate::account::{Customer, Entry, EntryKind, bill_number, fen};
 use crate::daily::Measure;
 use crate::invoice::Bill;
-use crate::payment::Date;
 use crate::receivables::{Receivable, unpaid};
 use crate::usage::Usage;
+use wattle_words::date::Date;
 
 /// What a tenant has to pay, in nano-yuan. The landlord's own account owes nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -1,77 +1,16 @@
 //! Value dates and reversals, which the ledger keeps in a payment's reference text.
 
-use std::fmt;
-use std::str::FromStr;
-
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 use tr::tr;
 use wattle_client::api::Funds;
 use wattle_formats::billing::OPENING_BALANCE;
 use wattle_formats::browser::REVERSAL;
-use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_market::units::Money;
+use wattle_words::date::Date;
 
 const DATE_MARK: &str = " @";
 /// Precedes the number that distinguishes separate transfers with one reference and date.
 const REPEAT_MARK: &str = " #again";
-
-/// A calendar day in park time.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Date(pub jiff::civil::Date);
-
-impl Date {
-    /// The day of a moment.
-    pub fn of(time: Timestamp, utc_offset_minutes: i16) -> Date {
-        let text = wattle_words::moment::time_text(time, utc_offset_minutes);
-        text.get(..10)
-            .and_then(|day| day.parse().ok())
-            .unwrap_or_default()
-    }
-
-    /// The first day of a month.
-    pub fn first_of(month: LocalMonth) -> Date {
-        format!("{month}-01").parse().unwrap_or_default()
-    }
-
-    /// The month that contains the day.
-    pub fn month(self) -> LocalMonth {
-        LocalMonth(u32::from(self.0.year().unsigned_abs()) * 12 + self.0.month() as u32 - 1)
-    }
-
-    /// A later day.
-    #[must_use]
-    pub fn plus(self, days: u16) -> Date {
-        Date(
-            self.0
-                .saturating_add(jiff::Span::new().days(i64::from(days))),
-        )
-    }
-
-    /// The number of days after another day.
-    pub fn since(self, other: Date) -> i64 {
-        self.0.duration_since(other.0).as_secs() / 86_400
-    }
-}
-
-impl FromStr for Date {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Date, String> {
-        wattle_words::moment::date(text).map(Date)
-    }
-}
-
-impl fmt::Display for Date {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(formatter)
-    }
-}
-
-impl Serialize for Date {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
-    }
-}
 
 /// A deposit, a payout, or the reversal of either.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

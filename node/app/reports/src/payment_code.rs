@@ -1,10 +1,6 @@
 //! The landlord's merchant code as an image.
 
-use std::io::{self, Write as _};
-
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use flate2::write::ZlibEncoder;
-use flate2::{Compression, Crc};
 use maud::{Markup, html};
 use qrcodegen::{QrCode, QrCodeEcc};
 use tr::tr;
@@ -45,36 +41,20 @@ fn data_url(text: &str) -> Option<String> {
     ))
 }
 
-fn png(code: &QrCode) -> io::Result<Vec<u8>> {
+fn png(code: &QrCode) -> Result<Vec<u8>, png::EncodingError> {
     let modules = -QUIET_ZONE..code.size() + QUIET_ZONE;
-    let mut pixels = ZlibEncoder::new(Vec::new(), Compression::default());
-    for y in modules.clone() {
-        // A row starts with its filter, which is none.
-        let mut row = vec![0];
-        row.extend(
-            modules
-                .clone()
-                .map(|x| if code.get_module(x, y) { 0 } else { u8::MAX }),
-        );
-        pixels.write_all(&row.repeat(MODULE_PIXELS))?;
-    }
+    let row = |y| {
+        let row = modules
+            .clone()
+            .map(|x| if code.get_module(x, y) { 0 } else { u8::MAX });
+        Vec::from_iter(row).repeat(MODULE_PIXELS)
+    };
+    let pixels = Vec::from_iter(modules.clone().flat_map(row));
 
-    let side = ((modules.len() * MODULE_PIXELS) as u32).to_be_bytes();
-    let one_bit_gray = [1, 0, 0, 0, 0];
-    Ok([
-        b"\x89PNG\r\n\x1a\n".to_vec(),
-        chunk(b"IHDR", &[&side[..], &side, &one_bit_gray].concat()),
-        chunk(b"IDAT", &pixels.finish()?),
-        chunk(b"IEND", &[]),
-    ]
-    .concat())
-}
-
-fn chunk(kind: &[u8; 4], data: &[u8]) -> Vec<u8> {
-    let mut crc = Crc::new();
-    crc.update(kind);
-    crc.update(data);
-
-    let length = (data.len() as u32).to_be_bytes();
-    [&length, kind, data, &crc.sum().to_be_bytes()].concat()
+    let side = (modules.len() * MODULE_PIXELS) as u32;
+    let mut image = Vec::new();
+    let mut encoder = png::Encoder::new(&mut image, side, side);
+    encoder.set_depth(png::BitDepth::One);
+    encoder.write_header()?.write_image_data(&pixels)?;
+    Ok(image)
 }

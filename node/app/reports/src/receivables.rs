@@ -11,8 +11,8 @@ use wattle_words::shown;
 
 use crate::account::{Customer, Entry, EntryKind};
 use crate::labels::extent_text;
-use crate::payment::Date;
 use crate::sheet::{Cell, Sheet};
+use wattle_words::date::Date;
 
 /// The last overdue day of each age group but the oldest.
 const AGES: [i64; 4] = [0, 30, 60, 90];

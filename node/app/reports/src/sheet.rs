@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use wattle_words::table::Table;
 use wattle_words::{csv, shown};
 
-use crate::payment::Date;
+use wattle_words::date::Date;
 
 /// One value.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use wattle_client::api::MeterNotice;
 use wattle_ordered::{Map, Set};
 use wattle_reports::alerts::{Alert, Kind};
-use wattle_reports::payment::Date;
+use wattle_words::date::Date;
 
 use super::{collect, outages, recipient};
 use crate::api::failure::Failure;

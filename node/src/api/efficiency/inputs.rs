@@ -15,7 +15,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::{fs, io};
 use wattle_client::durable;
-use wattle_efficiency::date::Date;
 use wattle_efficiency::hours::Schedule;
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::limits::{TEST_READING_DAYS_MAX, UPDATE_BYTES_MAX};
@@ -24,6 +23,7 @@ use wattle_formats::registration::Point;
 use wattle_market::calendar::Calendar;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
+use wattle_words::date::Date;
 
 /// Keeps concurrent updates from overwriting each other.
 static WRITE_LOCK: Mutex<()> = Mutex::new(());
@@ -76,7 +76,7 @@ impl TestPlanner {
                     .iter()
                     .map(|(_, year)| year.clone())
                     .collect(),
-                next_evening: Date::of(now.plus(until_midnight), offset),
+                next_evening: Date::of(now.plus(until_midnight).start(), offset),
             }
         })
         .await

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use tokio::time::{Instant, timeout_at};
-use wattle_efficiency::date::Date;
 use wattle_efficiency::limits::TEST_RESULT_DAYS_MAX;
 use wattle_efficiency::switch_off::TestResult;
 use wattle_formats::registration::{ParticipantId, Point};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_reports::alerts::Alert;
+use wattle_words::date::Date;
 use wattle_words::language::{Language, within};
 
 use super::{analyze, inputs};
@@ -30,7 +30,7 @@ pub(in crate::api) async fn of_tenant(
     let asked = api.ask(move |view| (view.now, recipient(view.ledger().state(), Some(id))));
     let (now, tenant) = asked.await?;
     let now = DeliveryInterval::containing(now);
-    let today = Date::of(now, offset);
+    let today = Date::of(now.start(), offset);
     let hour = usize::from(LocalQuarter::of(now, offset).quarter_of_day / 4);
     let deadline = Instant::now() + RESULTS_TIMEOUT;
 

@@ -10,8 +10,8 @@ use wattle_formats::nodes::NodeRecord;
 use wattle_formats::registration::NodeId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_reports::checks::fault::detect;
-use wattle_reports::payment::Date;
 use wattle_state::State;
+use wattle_words::date::Date;
 
 use super::Health;
 use crate::api::disk::free_bytes;

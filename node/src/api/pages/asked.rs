@@ -54,7 +54,8 @@ impl FromRequestParts<Api> for PageContext {
             return Ok(known.clone());
         }
         let query = parts.uri.query().unwrap_or_default().to_owned();
-        let typed = query.split('&').find_map(|pair| pair.strip_prefix("lang="));
+        let typed = form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "lang");
+        let typed = typed.as_ref().map(|(_, value)| &**value);
         let is_chosen = typed.is_some();
         let remembered = cookie(&parts.headers, LANGUAGE);
         let accepted = header_text(&parts.headers, header::ACCEPT_LANGUAGE);
@@ -132,11 +133,10 @@ fn in_other_language(path: &str, query: &str, language: Language) -> String {
         Language::English => Language::Chinese,
         Language::Chinese => Language::English,
     };
-    let is_other = |pair: &&str| !pair.is_empty() && !pair.starts_with("lang=");
-    let mut pairs: Vec<&str> = query.split('&').filter(is_other).collect();
-    let chosen = format!("lang={}", other.code());
-    pairs.push(&chosen);
-    format!("{path}?{}", pairs.join("&"))
+    let kept = form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name != "lang");
+    let mut query = form_urlencoded::Serializer::new(String::new());
+    let query = query.extend_pairs(kept).append_pair("lang", other.code());
+    format!("{path}?{}", query.finish())
 }
 
 #[cfg(test)]

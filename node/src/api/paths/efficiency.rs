@@ -7,13 +7,13 @@ use super::{Route, route};
 use axum::routing::{get, post};
 use schemars::{Schema, SchemaGenerator, json_schema};
 use wattle_client::api::{Efficiency, LoadProfile};
-use wattle_efficiency::date::Date;
 use wattle_efficiency::evidence::SiteReport;
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::limits::TEMPERATURES;
 use wattle_efficiency::switch_off::TestRequest;
 use wattle_formats::hash::Hash;
 use wattle_market::point::PointId;
+use wattle_words::date::Date;
 
 pub(super) fn routes() -> Vec<Route> {
     let of_point = |operation: Operation| {

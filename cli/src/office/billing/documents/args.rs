@@ -6,8 +6,8 @@ use clap::{Args as ClapArgs, Subcommand};
 use tr::tr;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::Money;
-use wattle_reports::payment::Date;
 use wattle_words::amount;
+use wattle_words::date::Date;
 
 use crate::shared::changes::review::Consent;
 use crate::shared::terminal::doubts::Yes;

@@ -9,6 +9,7 @@ use tr::tr;
 use wattle_client::api::ClosedMonth;
 use wattle_formats::books::Overcharge;
 use wattle_formats::registration::ParticipantId;
+use wattle_formats::saved_text::SavedText;
 use wattle_market::interval::LocalMonth;
 use wattle_office::plan::documents::MonthAccounts;
 use wattle_office::records::Notices;
@@ -205,14 +206,16 @@ pub(in super::super) fn read_settings(
     settings: &Settings,
 ) -> Result<accounting::Settings, Failure> {
     let path = settings_file(named, settings)?;
-    let text = path.as_deref().map(folder::read_text).transpose()?;
-    documents::settings(&text.unwrap_or_default()).map_err(|error| {
-        let path = path.unwrap_or_default();
-        Failure::usage(
-            tr!("invalid settings file {0}: {1}", path.display(), error),
-            tr!("see docs/guides/operator/accounting.md"),
-        )
-    })
+    let bytes = path.as_deref().map(folder::read).transpose()?;
+    documents::settings(&SavedText::guessed(&bytes.unwrap_or_default(), true).text).map_err(
+        |error| {
+            let path = path.unwrap_or_default();
+            Failure::usage(
+                tr!("invalid settings file {0}: {1}", path.display(), error),
+                tr!("see docs/guides/operator/accounting.md"),
+            )
+        },
+    )
 }
 
 /// The user's file of accounting settings, if there is one.

@@ -24,7 +24,7 @@ use crate::shared::files::folder;
 use crate::shared::terminal::failure::Failure;
 
 /// U+FEFF in UTF-8. Without it Excel takes a file for one in the system's own encoding.
-const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
+const BYTE_ORDER_MARK: &[u8] = wattle_formats::saved_text::MARK.as_bytes();
 
 const POSITION_FILE: &str = ".position";
 

@@ -5,10 +5,10 @@ use wattle_words::document::{Block, Document};
 use wattle_words::table::Table;
 
 use super::format_rounded;
-use crate::date::Date;
 use crate::evidence::Evidence;
 use crate::hours::{HoursSource, Schedule, day_names};
 use crate::switch_off::{MORNING_HOUR, SwitchOffTest, TestResult, TestStatus};
+use wattle_words::date::Date;
 
 /// Adds the question and the tests. `offer` says how the reader starts a test.
 pub(super) fn add(

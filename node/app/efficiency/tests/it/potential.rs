@@ -160,12 +160,12 @@ fn switch_off_test_rarely_shows_a_saving_under_any_noise() {
 fn ongoing_waste_is_reported_until_it_is_acknowledged() {
     // From day 140, 60 kW stays on in the 113 closed hours of each week, at 0.50 CNY/kWh.
     let day = |number: i32| {
-        let is_open = |hour| Date(number).weekday() < 5 && (8..19).contains(&hour);
+        let is_open = |hour| Date::from_number(number).weekday() < 5 && (8..19).contains(&hour);
         let closed = if number < 140 { 140.0 } else { 200.0 };
         let kwh = (0..24).map(|hour| if is_open(hour) { 400.0 } else { closed });
         Day {
             prices: vec![0.5; 24],
-            ..Day::new(Date(number), kwh.collect())
+            ..Day::new(Date::from_number(number), kwh.collect())
         }
     };
     for weeks in [30, 60] {
@@ -191,7 +191,11 @@ fn ongoing_waste_is_reported_until_it_is_acknowledged() {
                     .contains("cost 101,700 CNY")
         );
 
-        let measures = vec![format!("acknowledged={}", Date(200)).parse().unwrap()];
+        let measures = vec![
+            format!("acknowledged={}", Date::from_number(200))
+                .parse()
+                .unwrap(),
+        ];
         let report = EfficiencyReport::new(
             site,
             &Inputs {

@@ -112,7 +112,12 @@ fn proven_saving_counts_once_and_only_after_the_change_is_permanent() {
 
 #[test]
 fn draw_follows_from_the_site_and_the_start() {
-    let nights = Vec::from_iter(drawn("fan", 0).nights.iter().map(|it| it.off.0 - FIRST.0));
+    let nights = Vec::from_iter(
+        drawn("fan", 0)
+            .nights
+            .iter()
+            .map(|it| it.off.number() - FIRST.number()),
+    );
     assert_eq!(nights, [0, 3, 4, 7, 9, 10, 13]);
     assert_eq!(drawn("pump", 0).nights, drawn("fan", 0).nights);
     assert_ne!(

@@ -195,7 +195,8 @@ fn pair_reversals(entries: &mut [Entry]) {
     for at in 0..entries.len() {
         let amount = entries[at].amount();
         let open = receipts.entry(amount.saturating_abs()).or_default();
-        if amount > 0 {
+        // A row whose direction is unknown may be the reversal of one before it.
+        if amount > 0 && entries[at].source != Source::Unknown {
             open.extend(entries[at].transaction.objection.is_none().then_some(at));
             continue;
         }
@@ -225,5 +226,6 @@ fn cancels(outgoing: &Transaction, receipt: &Transaction) -> bool {
         && (is_same(&outgoing.account, &receipt.account)
             || is_same(&outgoing.payer, &receipt.payer)
             || is_same(&outgoing.serial, &receipt.serial)
+            || receipt.serial.len() > 1 && outgoing.memo.contains(&receipt.serial)
             || is_anonymous && days == 0 && super::marks::is_failure(&outgoing.memo))
 }

@@ -3,8 +3,8 @@
 use super::Role;
 use crate::words;
 
-const INCOMING: &str = "贷|贷方|收|收入|转入|来账|入账|c|cr|credit";
-const OUTGOING: &str = "借|借方|付|支|支出|转出|往账|出账|d|dr|debit";
+const INCOMING: &str = "贷|贷方|收|收入|转入|汇入|来账|入账|c|cr|credit";
+const OUTGOING: &str = "借|借方|付|支|支出|转出|汇出|往账|出账|d|dr|debit";
 const SUCCESS: &str = "成功|完成|正常|success|complete|posted|booked|settled|cleared";
 const FAILURE: &str = "失败|关闭|退款|退还|退回|退汇|冲正|冲账|撤销|作废|取消|\
     fail|closed|revers|cancel|refund|return|reject|unsuccess";
@@ -31,9 +31,13 @@ pub(crate) fn is_incoming(direction: &str) -> Option<bool> {
     });
     let parts: Vec<&str> = parts.filter(|part| !part.is_empty()).collect();
     let is_in = |list: &str| {
+        // A longer Chinese term ends with its direction, as in 转账支出.
+        let is_mark = |part: &str, mark: &str| {
+            part == mark || mark.ends_with(['入', '出']) && part.ends_with(mark)
+        };
         parts
             .iter()
-            .all(|part| list.split('|').any(|it| it == *part))
+            .all(|part| list.split('|').any(|mark| is_mark(part, mark)))
     };
     (is_in(INCOMING) != is_in(OUTGOING)).then(|| is_in(INCOMING))
 }
@@ -47,6 +51,11 @@ pub(super) fn is_success(status: &str) -> bool {
 
 pub(super) fn is_failure(text: &str) -> bool {
     contains(text, FAILURE) && !is_negated(text)
+}
+
+/// Whether a memo begins by saying that money is given back.
+pub(super) fn is_refund(memo: &str) -> bool {
+    memo.starts_with('退') && !memo.starts_with("退租") || memo.to_lowercase().starts_with("refund")
 }
 
 fn is_negated(text: &str) -> bool {

@@ -192,10 +192,7 @@ impl Merchant {
 
     /// In nano-yuan, with the provider's sign.
     fn fee_in_column(&self, row: &ListRow) -> i128 {
-        let text = self
-            .fee
-            .map_or("", |at| cell(row, at))
-            .trim_start_matches('`');
+        let text = self.fee.map_or("", |at| cell(row, at));
         let fee = number::parse(text, Some(DecimalSign::Point)).ok();
         fee.and_then(|it| it.shifted(9)).unwrap_or(0).into()
     }

@@ -4,13 +4,14 @@ use tr::tr;
 
 use super::{Frame, Row, TimeLocation, times_of_day};
 use crate::answer::Answer;
+use crate::cell::UNCALCULATED;
 use crate::clock::DAY;
 use crate::error::{FileError, Reason};
 use crate::options::{ReadOptions, Stamps, ValueKind};
 use crate::raw::Quantity;
 use crate::stamp;
 use crate::step::QUARTER;
-use crate::table::{Table, UNCALCULATED, text};
+use crate::table::{Table, text};
 use crate::words::{self, Measure, Role};
 
 impl Frame {

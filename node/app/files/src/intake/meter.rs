@@ -7,6 +7,7 @@ use wattle_formats::registration::{MeterKind, Ratio, is_name};
 
 use super::{Group, Intake, Meter, text};
 use crate::answer::Answer;
+use crate::cell::{Cell, UNCALCULATED};
 use crate::error::{Reason, truncate_value};
 use crate::flag::Flag;
 use crate::layout::ValueColumn;
@@ -16,7 +17,6 @@ use crate::options::{Side, Unit};
 use crate::raw::{Part, Quantity};
 use crate::row_subject::{self, RowSubject};
 use crate::series::Series;
-use crate::table::{Cell, UNCALCULATED};
 use crate::words::{self, Measure, Role, Subject};
 
 impl Intake<'_> {

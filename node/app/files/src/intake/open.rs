@@ -4,13 +4,14 @@ use tr::tr;
 use unicode_normalization::UnicodeNormalization;
 
 use crate::answer::Answer;
+use crate::cell::Cell;
 use crate::error::{FileError, Reason, truncate_value};
 use crate::flag::{Flag, FlagKind};
 use crate::layout::Layout;
 use crate::number::{self, NumberError};
 use crate::options::{DecimalSign, ReadOptions, Unit};
 use crate::stamp::{self, StampError};
-use crate::table::{Cell, Table};
+use crate::table::Table;
 
 /// A format that a single cell may not determine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,7 +58,7 @@ pub(crate) fn settle(
             }
             Ambiguity::Decimals => {
                 for value in &layout.values {
-                    let cell = cells.get(value.column).filter(|cell| !cell.is_typed);
+                    let cell = cells.get(value.column).filter(|cell| !cell.mark.is_typed);
                     let Some(cell) = cell else { continue };
                     let own = cell.trimmed();
                     let own = number::split_unit(own).map_or(own, |(text, _)| text);
@@ -149,6 +150,11 @@ fn numbers(value: &str) -> ([String; 2], [Answer; 2]) {
 /// Asks whether a date has its day or its month first.
 pub(crate) fn date_order_question(value: &str) -> Reason {
     question(Ambiguity::Dates, value)
+}
+
+/// Asks whether a number's separator marks decimals or thousands.
+pub(crate) fn decimal_question(value: &str) -> Reason {
+    question(Ambiguity::Decimals, value)
 }
 
 /// Asks what a cell means, with both answers.

@@ -2,11 +2,12 @@
 
 use std::collections::HashMap;
 
+use crate::cell::Cell;
 use crate::clock::DAY;
 use crate::frame::{TimeLocation, period};
 use crate::options::DateOrder;
 use crate::stamp::{self, Stamp, StampError};
-use crate::table::{Cell, text};
+use crate::table::text;
 
 /// The size of the cache: about three years of 15-minute timestamps.
 const REMEMBERED_MAX: usize = 100_000;

@@ -3,7 +3,7 @@
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::bank::marks;
-use crate::words;
+use crate::{qualifier, words};
 
 const CURRENCIES: [&str; 6] = ["元", "人民币", "cny", "rmb", "yuan", "¥"];
 /// A price or fee may be given per one of these without changing its value.
@@ -68,6 +68,11 @@ impl Basis {
             _ if name.ends_with("price") => Some(Basis::Energy),
             _ => holds_money(name).then_some(Basis::Whole),
         }
+    }
+
+    /// The decimals of a number that was multiplied by a factor. An amount is in whole fen.
+    pub(crate) fn decimals(basis: Option<Basis>) -> u8 {
+        if basis == Some(Basis::Whole) { 2 } else { 6 }
     }
 
     /// The basis that a heading or a cell states, as in `元/度` or `CNY per kW`.
@@ -143,7 +148,8 @@ pub(crate) fn unusual_unit(title: &str) -> Option<String> {
 
     let unusual = if label.ends_with("单位") && names_currency(units) {
         let mut parts = units.split(['、', ',', ';', '/', ' ', '(', ')', '和']);
-        parts.find(|part| is_other_yuan(part) || words::unit_shift(part) != 0)
+        let scaled = parts.find(|part| is_other_yuan(part) || words::unit_shift(part) != 0);
+        qualifier::months(units).map(|_| units).or(scaled)
     } else if label.ends_with("unit") {
         let reversed = |part: &str| Vec::from_iter(part.rsplit('/')).join("/");
         let mut parts = units.split([',', ';']).map(str::trim);
@@ -161,18 +167,17 @@ fn is_other_yuan(word: &str) -> bool {
 }
 
 /// Whether a field's role is one to which such a unit applies.
-pub(super) fn holds_money(role: &str) -> bool {
+fn holds_money(role: &str) -> bool {
     ["balance", "debt", "price", "fee", "amount", "charge"]
         .iter()
         .any(|it| role.ends_with(it))
 }
 
 /// Multiplies the number in a cell. A cell with a word of its own is left for its parser to judge.
-pub(super) fn scaled(cell: &str, factor: f64) -> String {
+pub(super) fn scaled(cell: &str, factor: f64, basis: Option<Basis>) -> String {
     let product = split(cell).and_then(|(before, number, after)| {
         let value = number.replace(',', ".").parse::<f64>().ok()? * factor;
-        let text = format!("{value:.6}");
-        let text = text.trim_end_matches('0').trim_end_matches('.');
+        let text = qualifier::decimal_text(value, Basis::decimals(basis));
         (!after.contains(char::is_alphabetic)).then(|| format!("{before}{text}{after}"))
     });
     product.unwrap_or_else(|| cell.to_owned())

@@ -88,7 +88,7 @@ impl Kinds {
         }
 
         let own = cells[self.kind].clone();
-        let is_filled = |text: &str| text.contains(char::is_alphanumeric) && text != "无";
+        let is_filled = |text: &str| text.contains(char::is_alphanumeric);
         let described = if is_filled(&own) {
             vec![(Description::Type, own.as_str())]
         } else if self.evidence.iter().any(|at| is_filled(&cells[*at])) {

@@ -96,17 +96,24 @@ pub(super) fn text(cell: &str, dates: Option<DateOrder>) -> String {
         .unwrap_or_else(|| cell.nfc().collect())
 }
 
-/// Rewrites a number with a decimal comma, if the user states that or the cell shows it.
-pub(super) fn with_decimal_point(cell: &str, body: &Body<'_>) -> String {
-    let digits = cell.trim_end_matches(|sign: char| !sign.is_ascii_digit());
-    let parses = |sign| number::parse(digits, sign).is_ok();
-    let has_comma = digits.matches(',').count() == 1 && digits.rfind(',') > digits.rfind('.');
-    let is_evident = !body.has_thousands && has_comma && parses(None);
-    if is_evident || body.has_thousands_points && parses(Some(DecimalSign::Comma)) {
-        cell.replace(['.', ' ', '\u{a0}', '\u{202f}'], "")
-            .replace(',', ".")
+/// A numeric cell with ASCII digits, a decimal point and no grouping.
+pub(super) fn with_decimal_point(
+    cell: &str,
+    sign: DecimalSign,
+    usual: Option<DecimalSign>,
+) -> String {
+    let cell: String = cell.nfkc().collect();
+    let digits = cell.trim_matches(|sign: char| !sign.is_ascii_digit());
+    let parses = |sign| number::parse(digits, Some(sign)).is_ok();
+    // A file with semicolons may mix both notations.
+    let may_have_comma = sign == DecimalSign::Comma || usual == Some(DecimalSign::Comma);
+
+    if sign == DecimalSign::Point && parses(sign) && !digits.starts_with('0') {
+        cell.replace(',', "")
+    } else if may_have_comma && parses(DecimalSign::Comma) && !digits.starts_with("0.") {
+        cell.replace(['.', ' '], "").replace(',', ".")
     } else {
-        cell.to_owned()
+        cell
     }
 }
 
@@ -123,7 +130,7 @@ pub(super) fn fill_ratio(cells: &mut [String], fields: &[Field], options: &ReadO
 }
 
 /// Whether a field holds power or energy. `None` if it holds neither.
-fn is_power(field: &Field) -> Option<bool> {
+pub(super) fn is_power(field: &Field) -> Option<bool> {
     let name = field.name.replace(' ', "-");
     if POWERS.contains(&field.name) {
         Some(true)
@@ -158,8 +165,7 @@ pub(super) fn fill_building(
     options: &ReadOptions,
 ) -> Result<(), Reason> {
     let place = |name: &str| fields.iter().position(|it| it.name == name);
-    let text =
-        |name: &str| place(name).map_or("", |at| cells[at].trim_matches(['-', '/', '—', '无']));
+    let text = |name: &str| place(name).map_or("", |at| cells[at].as_str());
     let Some(at) = place("building").filter(|at| cells[*at].is_empty()) else {
         return Ok(());
     };

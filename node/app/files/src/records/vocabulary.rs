@@ -6,6 +6,7 @@ use super::{Body, Field, amounts, cell, compact, field, has_ratio, known_field};
 use crate::error::{Reason, truncate_value};
 use crate::frame::ROLES;
 use crate::options::{ReadOptions, Unit, column_option};
+use crate::qualifier;
 use crate::raw::{Part, Quantity};
 use crate::words::{self, BANDS, Measure, Role};
 
@@ -19,9 +20,7 @@ pub(super) struct Assignment<'a> {
 
 impl<'a> Assignment<'a> {
     pub(super) fn of(role: &'a str) -> Self {
-        let (role, factor) = role
-            .rsplit_once('*')
-            .map_or((role, None), |(role, factor)| (role, Some(factor)));
+        let (role, factor) = qualifier::split_factor(role);
         let with_unit = role
             .rsplit_once(',')
             .and_then(|(name, unit)| Some((name, Some(words::unit(unit)?))));

@@ -66,7 +66,7 @@ fn one_row(mut rows: Vec<(Option<Band>, SheetRow)>) -> Option<SheetRow> {
                     .map(|price| (band, price.to_owned()));
                 joined.band_prices.extend(price);
                 row.name_registers(band);
-                joined.add_band(row);
+                joined.add_values(row);
             }
             _ => total = Some(row),
         }
@@ -101,7 +101,7 @@ impl SheetRow {
             .all(is_same)
     }
 
-    fn add_band(&mut self, next: SheetRow) {
+    pub(super) fn add_values(&mut self, next: SheetRow) {
         for (role, value) in next.values {
             let own = self.values.iter().position(|it| it.0 == role);
             match (role, own) {
@@ -120,7 +120,7 @@ impl SheetRow {
         }
     }
 
-    fn add_cells(&mut self, next: &SheetRow) {
+    pub(super) fn add_cells(&mut self, next: &SheetRow) {
         for (own, cell) in self.cells.iter_mut().zip(&next.cells) {
             if !cell.is_empty() && own != cell {
                 *own = format!("{own} / {cell}");

@@ -94,6 +94,15 @@ impl Header {
         &rows[..self.top]
     }
 
+    /// All rows that hold no headings.
+    pub(super) fn outside<'a>(&self, rows: &'a [Row]) -> impl Iterator<Item = &'a Row> {
+        let below = rows[self.data..].iter();
+        let is_heading = |row: &&Row| !has_number(row) && distinct(row) > 2;
+        self.titles(rows)
+            .iter()
+            .chain(below.filter(move |row| !is_heading(row)))
+    }
+
     /// The titles, and the notes below the table.
     pub(super) fn notes<'a>(&self, rows: &'a [Row]) -> impl Iterator<Item = &'a Row> + Clone {
         let footers = rows[self.data..]

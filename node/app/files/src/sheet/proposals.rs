@@ -73,7 +73,8 @@ pub(super) fn roles(headings: &[Heading], rows: &[&Row]) -> Vec<Proposal> {
     roles.into_iter().enumerate().map(proposal).collect()
 }
 
-/// Without a heading that says so, the names are in the first column of words.
+/// Without a heading that says so, the names are in the first column of words without
+/// numbers.
 fn find_names(roles: &mut [Option<SheetRole>], headings: &[Heading], rows: &[&Row]) {
     let is_named = |it: &Option<SheetRole>| matches!(it, Some(SheetRole::Name));
     let is_identified = roles
@@ -98,9 +99,15 @@ fn find_names(roles: &mut [Option<SheetRole>], headings: &[Heading], rows: &[&Ro
             && rows.iter().any(|row| is_name(row.cell(*at)))
     };
 
-    if let Some(at) = (0..roles.len())
-        .find(|at| has_words(at) || has_organizations(at))
-        .filter(|_| !roles.iter().any(is_named))
+    // A room is usually numbered, as in 1号厂房, and a tenant is not.
+    let is_numbered = |at: &usize| {
+        rows.iter()
+            .all(|row| row.cell(*at).contains(char::is_numeric))
+    };
+
+    let candidates = (0..roles.len()).filter(|at| has_words(at) || has_organizations(at));
+    if let Some(at) = candidates.min_by_key(is_numbered)
+        && !roles.iter().any(is_named)
     {
         roles[at] = Some(SheetRole::Name);
     }
@@ -123,6 +130,7 @@ fn by_groups(heading: &Heading) -> Option<SheetRole> {
 
 /// The role that a heading alone suggests, if it is a known one.
 pub(super) fn by_heading(heading: &str) -> Option<SheetRole> {
+    let heading = crate::qualifier::without_applied_ratio(heading);
     let text = words::plain(heading).replace(' ', "");
     if text.is_empty() {
         return None;
@@ -145,6 +153,9 @@ pub(super) fn by_heading(heading: &str) -> Option<SheetRole> {
         Some(Role::Participant) => Some(SheetRole::Name),
         Some(Role::Building) => Some(SheetRole::Room),
         Some(Role::Account) if text.contains('房') => Some(SheetRole::Room),
+        None if text.ends_with('号') && has(&text, "房|室|铺|楼|栋") && !text.contains('表') => {
+            Some(SheetRole::Room)
+        }
         Some(Role::Meter | Role::Asset) => Some(SheetRole::Meter),
         Some(Role::Multiplier | Role::Transformer) => Some(SheetRole::Ratio),
         Some(Role::Time(None | Some(Stamps::End))) => Some(SheetRole::Date),

@@ -198,13 +198,21 @@ impl SheetRole {
         self == SheetRole::Capacity || self.basis() == Some(Basis::Whole)
     }
 
+    /// Whether it counts once in a merged cell, unlike a name, a ratio or a price.
+    pub(super) fn is_quantity(self) -> bool {
+        self.unit().is_some() || self.is_summed()
+    }
+
+    pub(super) fn is_register(self) -> bool {
+        use SheetRole::*;
+        matches!(self, Previous | Register | PreviousBand(_) | CurrentBand(_))
+    }
+
     /// The unit of a quantity, unless its heading has another.
     pub(super) fn unit(self) -> Option<Unit> {
         use SheetRole::*;
         match self {
-            Previous | Register | PreviousBand(_) | CurrentBand(_) | Energy => {
-                Some(Unit::KilowattHours)
-            }
+            _ if self.is_register() || self == Energy => Some(Unit::KilowattHours),
             Demand | Capacity => Some(Unit::Kilowatts),
             _ => None,
         }

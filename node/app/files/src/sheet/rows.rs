@@ -6,14 +6,14 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use super::band_rows::{self, Band};
 use super::header::{MeterRow, Section, is_error};
-use super::{Cells, Mark, RowKind, SheetColumn, SheetRole, SheetRow, dates, proposals};
-use crate::error::{FileError, Reason};
+use super::{Cells, RowKind, SheetColumn, SheetRole, SheetRow, dates, proposals};
+use crate::cell::{self, Mark};
+use crate::error::FileError;
 use crate::frame::Row;
 use crate::grid::shortened;
 use crate::options::{DecimalSign, ReadOptions, Unit};
 use crate::records::amounts::{self, Basis};
-use crate::table::UNCALCULATED;
-use crate::{multiplier, number, words};
+use crate::{multiplier, number, qualifier, words};
 
 pub(super) struct RowReader<'a> {
     pub(super) columns: &'a [SheetColumn],
@@ -21,7 +21,7 @@ pub(super) struct RowReader<'a> {
     pub(super) hidden: BTreeSet<u64>,
     /// The line of the first row of totals.
     pub(super) total_line: Option<u64>,
-    pub(super) sign: Option<DecimalSign>,
+    pub(super) sign: DecimalSign,
     pub(super) options: &'a ReadOptions,
 }
 
@@ -29,10 +29,18 @@ impl RowReader<'_> {
     pub(super) fn read(&self, rows: &[MeterRow<'_>]) -> Result<Vec<SheetRow>, FileError> {
         let band_column = band_rows::column(self.columns, rows);
         let band = |row: &Row| Band::of(row.cell(band_column?));
-        let read = rows
-            .iter()
-            .map(|meter| Ok((band(meter.row), self.row(meter)?)));
-        let mut all = band_rows::join(read.collect::<Result<_, FileError>>()?);
+        let mut read: Vec<(Option<Band>, SheetRow)> = Vec::new();
+        for meter in rows {
+            let row = self.row(meter)?;
+            let is_joined = match read.last_mut() {
+                Some((_, above)) => self.join_merged(meter.row, &row, above)?,
+                None => false,
+            };
+            if !is_joined {
+                read.push((band(meter.row), row));
+            }
+        }
+        let mut all = band_rows::join(read);
 
         let sources = BTreeMap::from_iter(rows.iter().map(|meter| (meter.row.line, meter.row)));
         let mut name_above = None;
@@ -68,6 +76,9 @@ impl RowReader<'_> {
                     .iter()
                     .position(|column| column.role == Some(role))
             });
+        let name_mark = name_column
+            .map(|at| self.cells.mark(row.line, at))
+            .unwrap_or_default();
         let places = columns().filter(|(_, column)| column.is_place);
         let places = Vec::from_iter(places.map(|(at, _)| row.cell(at)));
 
@@ -81,8 +92,8 @@ impl RowReader<'_> {
             },
             answers: Vec::new(),
             place: on_one_line(places.join(" ").trim()),
-            is_merged: name_column.is_some_and(|at| self.cells.mark(row.line, at).is_merged),
-            is_continued: false,
+            is_merged: name_mark.is_merged,
+            is_continued: name_mark.is_ditto,
             is_hidden: self.hidden.contains(&row.line),
             is_unrelated: meter.section == Section::OtherTable || self.is_summary(row),
             is_below_total: false,
@@ -172,16 +183,10 @@ impl RowReader<'_> {
             let Some(role) = column.role.filter(|it| *it != SheetRole::Ignore) else {
                 continue;
             };
-            // What is merged across a tenant's rows counts once.
-            if !cell.contains(char::is_alphanumeric)
-                || cell == "无"
-                || mark.is_merged && role.is_summed()
-            {
+            if cell::is_blank(cell) || mark.is_merged && role.is_quantity() {
                 continue;
             }
-            if cell == UNCALCULATED {
-                return Err(Reason::Uncalculated.at(row.line));
-            }
+            cell::check(&column.header, cell).map_err(|reason| reason.at(row.line))?;
 
             let value = match role {
                 SheetRole::Date => dates::of_cell(cell, self.options),
@@ -210,9 +215,15 @@ impl RowReader<'_> {
         let sign = if mark.is_typed {
             DecimalSign::Point
         } else {
-            self.sign.unwrap_or(DecimalSign::Point)
+            self.sign
         };
         let number = number::parse(digits, Some(sign)).or_else(|_| number::parse(digits, None));
+        let mut number = number.ok()?;
+        if let Some(factor) = &column.factor {
+            let product = number.to_f64() * qualifier::parse_factor(factor).ok()?;
+            let product = qualifier::decimal_text(product, Basis::decimals(role.basis()));
+            number = number::parse(&product, Some(DecimalSign::Point)).ok()?;
+        }
 
         // A workbook's formulas leave more decimals than any meter or price has.
         let (decimals, unit) = match role.unit() {
@@ -228,7 +239,7 @@ impl RowReader<'_> {
             }
             None => (6, ""),
         };
-        let value = number.ok()?.shifted(decimals)?;
+        let value = number.shifted(decimals)?;
         Some(match unit {
             "" => wattle_words::shown::fixed(value, 6),
             unit => format!("{value}{unit}"),
@@ -256,15 +267,12 @@ fn ratio(cell: &str) -> Option<String> {
 }
 
 impl SheetRow {
-    /// A tenant's further meters often follow under an empty name, or under a ditto mark.
+    /// A tenant's further meters often follow under an empty name.
     fn continue_name(&mut self, name_above: Option<String>) {
-        let name = self.get(SheetRole::Name);
-        let is_ditto = name.is_some_and(|name| ["同上", "ditto"].contains(&&*words::plain(name)));
-        let is_further = is_ditto || name.is_none() && self.get(SheetRole::Meter).is_some();
         if let Some(name) = name_above
-            && is_further
+            && self.get(SheetRole::Name).is_none()
+            && self.get(SheetRole::Meter).is_some()
         {
-            self.values.retain(|(role, _)| *role != SheetRole::Name);
             self.values.push((SheetRole::Name, name));
             self.is_continued = true;
         }

@@ -7,9 +7,9 @@ use calamine::{Data, DataRef, Reader, Xls, XlsError, XlsOptions};
 use tr::tr;
 
 use super::{Assembler, broken, shown_cell};
+use crate::cell::{Cell, UNCALCULATED};
 use crate::error::{FileError, Reason};
 use crate::limits::{DECODED_BYTES_MAX, LIST_BYTES_MAX, XLS_CELLS_MAX};
-use crate::table::{Cell, UNCALCULATED};
 
 // Record types of [MS-XLS].
 const SHARED_STRINGS: usize = 0xFC;

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, HashMap};
 
 use calamine::Dimensions;
 
+use crate::cell::{Cell, RowAbove};
 use crate::error::{FileError, Reason};
 use crate::limits::{COLUMNS_MAX, ROW_BYTES_MAX};
-use crate::table::{Cell, ContinueResult, Visitor};
+use crate::table::{ContinueResult, Visitor};
 
 /// What each cell counts towards the decoded size in addition to its text, even if it is empty.
 const CELL_BYTES: usize = 8;
@@ -17,6 +18,7 @@ pub(super) struct Assembler<'a, 'v> {
     merges: HashMap<(u32, u32), u32>,
     /// The merged cells that reach the current row, by column, each with its last row.
     open: BTreeMap<usize, (u32, Cell<'static>)>,
+    above: RowAbove,
     row: u32,
     cells: Vec<Cell<'static>>,
     row_bytes: usize,
@@ -37,6 +39,7 @@ impl<'a, 'v> Assembler<'a, 'v> {
             visit,
             merges,
             open: BTreeMap::new(),
+            above: RowAbove::default(),
             row: 0,
             cells: Vec::new(),
             row_bytes: 0,
@@ -59,10 +62,8 @@ impl<'a, 'v> Assembler<'a, 'v> {
             }
         }
         if let Some(last) = self.merges.get(&(row, column)) {
-            let merged = Cell {
-                is_merged: true,
-                ..cell.clone()
-            };
+            let mut merged = cell.clone();
+            merged.mark.is_merged = true;
             self.open.insert(column as usize, (*last, merged));
         }
         self.put(column as usize, cell).map(|()| true)
@@ -70,7 +71,10 @@ impl<'a, 'v> Assembler<'a, 'v> {
 
     /// Passes the current row to the visitor.
     pub(super) fn flush(&mut self) -> ContinueResult {
-        let goes_on = self.cells.is_empty() || (self.visit)(u64::from(self.row) + 1, &self.cells)?;
+        let goes_on = self.cells.is_empty() || {
+            self.above.resolve(&mut self.cells);
+            (self.visit)(u64::from(self.row) + 1, &self.cells)?
+        };
         self.cells.clear();
         self.row_bytes = 0;
         Ok(goes_on)

@@ -6,8 +6,8 @@ use tr::tr;
 use wattle_files::Transaction;
 use wattle_market::units::Money;
 use wattle_reports::account::Customer;
-use wattle_reports::payment::Date;
 use wattle_reports::receivables::Receivable;
+use wattle_words::date::Date;
 use wattle_words::shown;
 
 /// Chinese names a payment by what it is for, followed by one of these.
@@ -49,6 +49,15 @@ impl<'a> Context<'a> {
             opened: customers.iter().filter_map(opening_date).min(),
             memos,
         }
+    }
+
+    /// Whether a receipt has exactly an amount that the payer owes.
+    pub(super) fn is_due(&self, one: &Transaction, payer: &Customer) -> bool {
+        is_due(
+            one.amount.0.into(),
+            payer,
+            &Receivable::of(payer, self.today),
+        )
     }
 
     /// An amount that is due once proves nothing about two receipts with different memos.

@@ -6,7 +6,7 @@ use tr::tr;
 use wattle_files::sheet::{BillingSheet, SheetRole, SheetRow};
 use wattle_formats::record::{HandReadPool, ReadingRule};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
-use wattle_reports::payment::Date;
+use wattle_words::date::Date;
 use wattle_words::moment;
 
 use super::matching::Directory;

@@ -2,7 +2,7 @@
 
 use tr::tr;
 use wattle_reports::account::Customer;
-use wattle_reports::payment::Date;
+use wattle_words::date::Date;
 
 use super::{CheckedForm, Form, Input, InputKind, text, yuan};
 use crate::plan::payment::{PaymentRequest, deposits_numbered, receive};

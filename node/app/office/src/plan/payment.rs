@@ -7,7 +7,8 @@ use wattle_formats::limits::TREASURY_AMOUNT_MAX;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
 use wattle_reports::account::Customer;
-use wattle_reports::payment::{self, Date};
+use wattle_reports::payment::{self};
+use wattle_words::date::Date;
 
 use wattle_words::shown;
 

@@ -1,7 +1,7 @@
 //! The sheet that a meter reader fills in, and that then imports without questions.
 
-use wattle_reports::payment::Date;
 use wattle_reports::sheet::{Cell, Sheet};
+use wattle_words::date::Date;
 use wattle_words::language::{self, Language};
 
 use crate::{Park, Records, directory};

@@ -13,8 +13,9 @@ use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Money;
 use wattle_reports::account::{Customer, EntryKind};
-use wattle_reports::payment::{self, Date, Payment};
+use wattle_reports::payment::{self, Payment};
 use wattle_reports::receivables::Receivable;
+use wattle_words::date::Date;
 use wattle_words::{moment, shown};
 
 use super::statement::{Statement, Transfer};

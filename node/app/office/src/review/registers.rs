@@ -127,7 +127,7 @@ impl Examiner<'_> {
         let note = tr!(
             "Readings dated {0} count at the start of that day. If they close the month, {0} 24:00 \
              is probably meant.",
-            wattle_reports::payment::Date::of(at.start(), offset)
+            wattle_words::date::Date::of(at.start(), offset)
         );
         let rule = self.park.registry.reading_rule(at);
         let is_reading_day = rule.is_some_and(|rule| rule.closing_day(at, offset) == at);

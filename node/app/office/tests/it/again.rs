@@ -30,6 +30,20 @@ fn refusal(office: &Office, file: &str, query: &str) -> String {
 }
 
 #[test]
+fn fee_of_two_rooms_in_one_building_is_stated_once() {
+    let list = |second: &str| {
+        let header = "participant,building,connection,meter,asset,fee";
+        format!("{header}\nbakery,1,20kW,load,N1,600\nbakery,1,20kW,load,N2,{second}\n")
+    };
+    let mut office = Office::new();
+    assert!(refusal(&office, &list("600"), "").contains("also has a fee"));
+
+    office.import_list(&list(""), "");
+    let desk = office.desk();
+    assert_eq!(desk.assert_unchanged_by(&desk.download(), ""), [""; 0]);
+}
+
+#[test]
 fn new_transformer_ratio_applies_from_the_oldest_open_month_by_default() {
     let mut office = Office::new();
     let list = TENANTS.replace("1000kWh,10", "1000kWh,20");

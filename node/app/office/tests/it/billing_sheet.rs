@@ -218,6 +218,24 @@ fn first_sheet_bills_a_price_with_its_service_charge_and_takes_the_terminal_once
 }
 
 #[test]
+fn prices_before_vat_merged_readings_and_ditto_marks_give_the_landlords_bills() {
+    let untaxed =
+        "2026年10月电费表\n租户,表号,上期读数,本期读数,单价（不含税）\n甲,K1,0,10000,0.8\n";
+    let raised = park().upload_sheet(untaxed, &[]).raised;
+    assert!(raised[0].contains("qualified by"), "{raised:?}");
+    assert_eq!(billed(untaxed, &["column:#5=price*1.13"]), ["甲 9,040.00"]);
+
+    let dittos = "2026年10月电费表\n租户,表号,倍率,上期读数,本期读数,单价\n\
+        甲,K1,40,100,200,1.2\n乙,K2,〃,50,500,〃\n";
+    assert_eq!(billed(dittos, &[]), ["甲 4,800.00", "乙 21,600.00"]);
+
+    let rooms = "2026年10月电费表\n租户,房号,用电量,单价\n甲,101,1000,1.2\n甲,102,,1.2\n";
+    let mut office = park();
+    office.import_sheet(&workbook::workbook(&[rooms.to_owned()], Some("C3:C4")), &[]);
+    assert_eq!(office.bills("2026-10"), ["甲 1,200.00"]);
+}
+
+#[test]
 fn plant_without_a_rating_is_left_for_later() {
     let mut office = park();
     assert_eq!(

@@ -17,7 +17,7 @@ use wattle_office::{Fields, Park};
 use wattle_reports::alerts::{Alert, Event, Kind};
 use wattle_reports::checks::billing::{inactive, stage};
 use wattle_reports::checks::fault::describe;
-use wattle_reports::payment::Date;
+use wattle_words::date::Date;
 use wattle_words::shown;
 
 use super::draft::{Drafted, calculating};

@@ -14,7 +14,8 @@ use wattle_office::plan::payment::reversal;
 use wattle_office::review::review;
 use wattle_office::{Fields, Park};
 use wattle_reports::account::Customer;
-use wattle_reports::payment::{self, Date};
+use wattle_reports::payment::{self};
+use wattle_words::date::Date;
 use wattle_words::shown;
 
 use super::{listing, name, saved, upload};

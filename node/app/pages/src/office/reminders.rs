@@ -5,8 +5,8 @@ use tr::tr;
 use wattle_formats::record::PaymentOptions;
 use wattle_reports::account::Customer;
 use wattle_reports::overview::Dues;
-use wattle_reports::payment::Date;
 use wattle_reports::receivables::overdue;
+use wattle_words::date::Date;
 use wattle_words::shown;
 
 use super::name;

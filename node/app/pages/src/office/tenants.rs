@@ -8,8 +8,8 @@ use wattle_office::{Fields, Park, directory};
 use wattle_reports::account::Customer;
 use wattle_reports::alerts::Alert;
 use wattle_reports::labels::building_name;
-use wattle_reports::payment::Date;
 use wattle_reports::receivables::{Receivable, Receivables};
+use wattle_words::date::Date;
 use wattle_words::shown;
 
 use super::tenant::points;

@@ -21,9 +21,9 @@ use super::{AmountDue, Bill, Item, vat};
 use crate::account::{Customer, Entry, EntryKind, bill_number};
 use crate::footprint::Footprint;
 use crate::labels::{charge_name, line_name};
-use crate::payment::Date;
 use crate::payment_code;
 use crate::trading::TradedEnergy;
+use wattle_words::date::Date;
 
 /// Several bills as one document, each starting on a new sheet.
 pub fn bundle<'a>(bills: impl IntoIterator<Item = &'a Bill>) -> Option<Document> {

@@ -18,7 +18,7 @@ use super::measure::Measure;
 use crate::account::fen;
 use crate::bands::{self, Bands};
 use crate::labels::line_name;
-use crate::payment::Date;
+use wattle_words::date::Date;
 
 /// One line of a bill or note.
 #[derive(Debug, Clone, Serialize)]

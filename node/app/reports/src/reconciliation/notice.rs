@@ -6,8 +6,8 @@ use wattle_words::document::{Block, Document};
 use wattle_words::shown;
 
 use super::balances;
-use crate::payment::Date;
 use crate::shared_energy;
+use wattle_words::date::Date;
 
 /// What a notice states besides the month's totals.
 #[derive(Debug, Clone, Default)]

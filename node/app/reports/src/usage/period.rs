@@ -7,7 +7,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_words::language::{Language, current_language};
 use wattle_words::moment;
 
-use crate::payment::Date;
+use wattle_words::date::Date;
 
 /// The length of a period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -10,9 +10,9 @@ use wattle_pages::tenant::{Stage, with_draft_time, with_price_basis};
 use wattle_reports::account::Customer;
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::invoice::Bill;
-use wattle_reports::payment::Date;
 use wattle_reports::trading;
 use wattle_reports::usage::{Period, Span, Usage};
+use wattle_words::date::Date;
 
 use crate::api::Api;
 use crate::api::bill_usage::LoggedUsage;

@@ -7,7 +7,6 @@ use std::path::Path;
 use anyhow::Result;
 use wattle_agent::prelude::{Days, WattHours};
 use wattle_efficiency::alerts::{self, NIGHT_HOURS};
-use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{Day, between};
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::report::{EfficiencyReport, Site};
@@ -15,6 +14,7 @@ use wattle_efficiency::switch_off::{SwitchOffTest, TestRequest, TestStatus};
 use wattle_efficiency::{baseline, savings};
 use wattle_market::units::Money;
 use wattle_reports::savings::Saving;
+use wattle_words::date::Date;
 
 use super::data::{self, Building, OFFSET, Sheet};
 use super::{header, mean, verdict};
@@ -34,7 +34,7 @@ pub(super) fn run(directory: &Path, out: &mut dyn Write) -> Result<()> {
         let dates: Vec<Date> = sheet
             .times()?
             .iter()
-            .map(|at| Date::of(*at, OFFSET))
+            .map(|at| Date::of(at.start(), OFFSET))
             .collect();
         let column = |name| -> Result<_> {
             Ok(dates
@@ -214,9 +214,9 @@ fn days(building: &Building) -> Vec<Day> {
     let mut end = 0;
     for times in building
         .times
-        .chunk_by(|a, b| Date::of(*a, OFFSET) == Date::of(*b, OFFSET))
+        .chunk_by(|a, b| Date::of(a.start(), OFFSET) == Date::of(b.start(), OFFSET))
     {
-        let date = Date::of(times[0], OFFSET);
+        let date = Date::of(times[0].start(), OFFSET);
         let hours = end..end + times.len();
         end = hours.end;
         let temperature = mean(
@@ -315,10 +315,10 @@ fn fixed_threshold(days: &[Day]) -> Vec<Date> {
 }
 
 fn day_type_means(days: &[Day]) -> Option<[f64; 2]> {
-    let first = days.first()?.date.0;
+    let first = days.first()?.date.number();
     let (test, training): (Vec<&Day>, Vec<&Day>) = days
         .iter()
-        .partition(|day| (day.date.0 - first) / 7 % 4 == 3);
+        .partition(|day| (day.date.number() - first) / 7 % 4 == 3);
     let means = [false, true].map(|is_workday| {
         let alike = || {
             training

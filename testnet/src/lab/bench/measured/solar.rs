@@ -5,9 +5,9 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::Result;
-use wattle_efficiency::date::Date;
 use wattle_efficiency::day::Daily;
 use wattle_efficiency::solar;
+use wattle_words::date::Date;
 
 use super::data::{OFFSET, Sheet};
 use super::{header, mean, verdict};
@@ -18,7 +18,10 @@ const ROOFS: usize = 6;
 pub(super) fn run(directory: &Path, out: &mut dyn Write) -> Result<()> {
     let mut plants = Vec::new();
     for sheet in Sheet::all(&directory.join("pvod"))? {
-        let dates = sheet.times()?.into_iter().map(|at| Date::of(at, OFFSET));
+        let dates = sheet
+            .times()?
+            .into_iter()
+            .map(|at| Date::of(at.start(), OFFSET));
         let rows: Vec<_> = dates
             .zip(sheet.numbers("pv_kw")?)
             .filter(|row| row.1.is_finite())
@@ -74,7 +77,7 @@ fn roof(plant: &Daily, random: &mut Random) -> Daily {
         } else {
             clean - soiling
         };
-        let season = (TAU * f64::from(date.0 + 10) / 365.25).cos();
+        let season = (TAU * f64::from(date.number() + 10) / 365.25).cos();
         let orientation = 1.0 + tilt * (0.1 * season + 0.05 * (kwh / usual - 1.0));
         (
             *date,

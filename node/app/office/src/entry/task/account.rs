@@ -6,7 +6,7 @@ use wattle_formats::event::Action;
 use wattle_formats::hash::sha256;
 use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
-use wattle_reports::payment::Date;
+use wattle_words::date::Date;
 use wattle_words::{moment, shown};
 
 use super::{FormOrChooser, Task, command, refusal_message};

@@ -198,6 +198,7 @@ impl Line {
                 .get_mut(first)
                 .filter(|first| !first.is_apart_from(&line))
             {
+                first.check_single_fee(&line)?;
                 first.lease.bears_share |= line.lease.bears_share;
                 let merged = [
                     ("tariff", merge(&mut first.tariff, line.tariff)),
@@ -236,6 +237,24 @@ impl Line {
             lines.push(line);
         }
         Ok(lines)
+    }
+
+    /// A fee beside each of two rooms' meters may be each room's, or that of both.
+    fn check_single_fee(&self, other: &Line) -> Result<(), Refusal> {
+        let is_room = |line: &Line| {
+            let is_new = line.group.is_none() && line.meter_id.is_none() && line.parent.is_none();
+            let has_fee = line.lease.fee.is_some_and(|fee| fee > Money::ZERO);
+            is_new && has_fee && line.meter == Some(MeterKind::Load)
+        };
+        if !is_room(self) || !is_room(other) {
+            return Ok(());
+        }
+        let what = tr!(
+            "line {} also has a fee for this tenant and building, which are billed as one point",
+            self.line
+        );
+        let remedy = tr!("write their whole fee in one row, and leave the other cell empty");
+        Err(Refusal::new(what, remedy).on_line(other.line))
     }
 
     /// Whether two of the landlord's rows are a plant and a common area with their own ratings.

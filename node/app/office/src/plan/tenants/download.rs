@@ -289,12 +289,15 @@ fn point_rows(
             .retain(|column, _| *column != "register" || meter.1 == point.from);
         row
     };
-    let rows = Vec::from_iter(
+    let mut rows = Vec::from_iter(
         tenancy::recorded(registered, park)
             .meters
             .into_iter()
             .map(with_meter),
     );
+    for later in rows.iter_mut().skip(1) {
+        later.0.remove("fee");
+    }
     if rows.is_empty() { vec![row] } else { rows }
 }
 

@@ -280,7 +280,8 @@ fn odd_cells_give_the_right_bill_or_name_their_cause() {
     assert!(raised[0].contains("#REF!"), "{raised:?}");
     let semicolons =
         |price| format!("2026年10月\n租户;上月读数;本月读数;单价\n甲;45.120;645.120;{price}\n");
-    assert!(park().upload_sheet(&semicolons("1"), &[]).raised[0].contains("decimal point"));
+    let raised = park().upload_sheet(&semicolons("1"), &[]).raised;
+    assert!(raised[0].contains("could be 45.12 or 45120"), "{raised:?}");
     assert_eq!(super::billed(&semicolons("0.5"), &[]), ["甲 300.00"]);
 }
 

@@ -44,9 +44,13 @@ fn note_of_units_stops_an_upload_only_with_a_scale_or_another_currency() {
         assert_eq!(office.bills("2026-10"), BILLS, "{note}");
     }
 
-    for note in ["单位：万元", "单位：度、万元", "单位：千瓦时、美元"] {
+    for (note, unit) in [
+        ("单位：万元", "万元"),
+        ("单位：度、万元", "万元"),
+        ("单位：千瓦时、美元", "美元"),
+    ] {
         let raised = park().upload_sheet(&sheet(note), &[]).raised;
-        assert!(raised[0].contains(&note[9..]), "{raised:?}");
+        assert!(raised[0].contains(unit), "{raised:?}");
     }
 }
 

@@ -1,6 +1,6 @@
 //! A billing sheet's cells, with a menu for each column and each row.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
 use tr::tr;
@@ -9,7 +9,7 @@ use wattle_office::billing_sheet::{ConvertedRow, RowStatus};
 use wattle_office::upload::options::chosen;
 use wattle_office::upload::readings::Row;
 use wattle_office::{Fields, Park};
-use wattle_reports::payment::Date;
+use wattle_words::date::Date;
 use wattle_words::shown;
 use wattle_words::text::one_line;
 
@@ -78,12 +78,25 @@ fn role_menu(index: usize, column: &SheetColumn) -> Markup {
         let is_proposed = column.proposed == Some(role);
         let lasting = (!is_proposed || role != SheetRole::Ignore).then_some(&word);
         html! { option value=(if is_proposed { "" } else { &word }) data-lasting=[lasting]
-        selected[column.role == Some(role)] { (role.label()) } }
+        selected[column.role == Some(role) && column.factor.is_none()] { (role.label()) } }
     };
-    let is_open = column.role.is_none() || column.objection.is_some();
+    let offered = column
+        .qualifier
+        .iter()
+        .flat_map(|qualifier| &qualifier.factors);
+    let factors = BTreeSet::from_iter(offered.chain(&column.factor));
+    let lacks_factor = column.qualifier.is_some() && column.factor.is_none();
+    let is_open = column.role.is_none() || column.objection.is_some() || lacks_factor;
     let name = format!("as:column{index:03}");
     html! { select.open[is_open] name=(name) data-instant aria-label=(one_line(&column.header)) {
         @if column.proposed.is_none() { option value="" { (tr!("Choose…")) } }
+        @if let Some(role) = column.role { @for factor in factors {
+            @let word = format!("column:#{}={}*{factor}", index + 1, role.word());
+            @let is_chosen = column.factor.as_ref() == Some(factor);
+            option value=(word) data-lasting=(word) selected[is_chosen] {
+                (role.label()) " × " (factor)
+            }
+        } }
         @for role in SheetRole::all() { (option(role)) }
     } }
 }
