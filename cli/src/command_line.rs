@@ -9,6 +9,7 @@ mod manual;
 #[cfg(test)]
 mod reference;
 mod report_file;
+mod steps;
 #[cfg(test)]
 mod translations;
 
@@ -41,6 +42,7 @@ use crate::regulator::witness::args::WitnessCommand;
 use crate::shared::client::park::{PeriodArgs, RangeArgs, WhoArgs};
 use crate::shared::exports::backup::BackupArgs;
 use crate::shared::files::settings::GlobalArgs;
+use crate::tenant::account::login::LoginArgs;
 use crate::tenant::agent::args::AgentCommand;
 use crate::tenant::bill::InvoiceArgs;
 use crate::tenant::bundle::args::BundleCommand;
@@ -79,14 +81,7 @@ pub(crate) enum Command {
     ///
     /// With an invitation's link, in a terminal, it also makes a key with a phone's limits, and
     /// waits until the office has confirmed its code. A key that is still valid is kept.
-    Login {
-        /// An invitation's link, or node addresses that are tried in order
-        #[arg(value_name = "URL", required = true)]
-        addresses: Vec<String>,
-        /// Store the new key unencrypted
-        #[arg(long)]
-        no_passphrase: bool,
-    },
+    Login(LoginArgs),
     /// Show your month's trading, contracts and balance
     ///
     /// With --verbose, it also shows your metering points, prices and funds for orders. This is the

@@ -1,16 +1,16 @@
 //! Runs the command group that a command line names.
 
-use clap::Parser as _;
 use tr::tr;
 use wattle_client::system;
 use wattle_market::order::Side;
 
-use super::{Args, Command, catalog};
+use super::{Command, catalog, steps};
 use crate::office::metering::{self, reading};
 use crate::office::{billing, browser_keys, invite, months, sign, treasurer};
 use crate::operator::node::args::NodeCommand;
-use crate::operator::node::{reminders, setup};
+use crate::operator::node::{connect, reminders, setup};
 use crate::operator::recovery;
+use crate::operator::registrar::args::RegistrarCommand;
 use crate::operator::{doctor, gateway, registrar};
 use crate::operator::{node, park};
 use crate::owner::study;
@@ -46,10 +46,7 @@ pub(crate) fn run(
 
     match command.unwrap_or(&Command::Status) {
         Command::Status => status::run(settings, output),
-        Command::Login {
-            addresses,
-            no_passphrase,
-        } => login::run(addresses, *no_passphrase, settings, output),
+        Command::Login(args) => login::run(args, settings, output),
         Command::Buy(args) => order::trade(Side::Buy, args, settings, output),
         Command::Sell(args) => order::trade(Side::Sell, args, settings, output),
         Command::Orders(args) => order::list(args, &Park::open(settings)?, output),
@@ -58,7 +55,7 @@ pub(crate) fn run(
         Command::Export(args) => log::export::run(args, settings, output),
         Command::Contract(command) => billing::run_contract(command, settings, output),
         Command::Study(args) => study::run(args, settings, output),
-        Command::Setup(args) => setup::run(args, settings, &run_nested, output),
+        Command::Setup(args) => setup::run(args, settings, steps::for_setup, output),
         Command::Park(command) => park::run(command, settings, output),
         Command::Doctor => doctor::run(reminders::for_doctor, settings, output),
         Command::Backup(args) => backup::run(args, settings, output),
@@ -67,6 +64,12 @@ pub(crate) fn run(
         Command::Open { print } => open::run(*print, settings, output),
         Command::Invite(args) => invite::run(args, settings, output),
         Command::Node(command) => node::run(command, settings, output),
+        Command::Registrar(command @ RegistrarCommand::Import(args))
+            if !args.yes.is_given() && !args.dry_run && !output.is_json() =>
+        {
+            registrar::run(command, settings, output)?;
+            connect::offer(settings)
+        }
         Command::Registrar(command) => registrar::run(command, settings, output),
         Command::Treasurer(command) => treasurer::run(command, settings, output),
         Command::Key(command) => key::run(command, settings, output),
@@ -81,11 +84,7 @@ pub(crate) fn run(
         Command::Metering(command) => metering::run(command, settings, output),
         Command::Billing(command) => billing::run(command, settings, output),
         Command::Correct(command) => billing::correct::run(command, settings, output),
-        Command::Sign(args) => {
-            let to_stderr = || Output::new(false, std::io::stderr());
-            let runner = |words: &[String]| run_nested(words, settings, &mut to_stderr());
-            sign::run(args, settings, &runner, output)
-        }
+        Command::Sign(args) => sign::run(args, settings, steps::for_sign, output),
         Command::Book(args) => book::run(args, settings, output),
         Command::Trades(args) => trades::run(args, settings, output),
         Command::Statement(args) => statement::run(args, settings, output),
@@ -117,25 +116,6 @@ fn manages_this_machine(command: &Command) -> bool {
             | Command::Setup(_)
             | Command::Node(NodeCommand::Init(_) | NodeCommand::Join(_) | NodeCommand::Request(_))
     )
-}
-
-/// Runs a command on behalf of another.
-fn run_nested(
-    words: &[String],
-    settings: &Settings,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    let line = ["wattle"]
-        .into_iter()
-        .chain(words.iter().map(String::as_str));
-    let args = Args::try_parse_from(line).map_err(|error| {
-        let text = error.to_string();
-        Failure::usage(
-            text.lines().next().unwrap_or_default(),
-            tr!("correct the arguments"),
-        )
-    })?;
-    run(args.command.as_ref(), settings, output)
 }
 
 /// Sentences that reports have in JSON too, where they stay English.

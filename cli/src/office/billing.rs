@@ -6,7 +6,7 @@ mod contract;
 pub(crate) mod correct;
 mod documents;
 mod draft;
-mod note;
+pub(crate) mod note;
 mod notice;
 mod payment_code;
 mod sharing;

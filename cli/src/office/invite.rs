@@ -27,20 +27,20 @@ use crate::shared::terminal::output::Output;
 use crate::shared::terminal::qr::write_qr;
 use crate::shared::terminal::question;
 
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Default, clap::Args)]
 pub(crate) struct InviteArgs {
-    /// The tenant to invite [default: the holder of your key]
+    /// The tenants to invite [default: the holder of your key]
     #[arg(value_name = "NAME|ID")]
-    pub(crate) participant: Option<String>,
+    pub(crate) participant: Vec<String>,
     /// Invite an office browser, with the registrar's and treasurer's keys
-    #[arg(long, conflicts_with = "participant")]
+    #[arg(long)]
     pub(crate) office: bool,
     /// Invite a meter reader's phone, which can sign only readings
-    #[arg(long, conflicts_with_all = ["participant", "office", "note_limit"])]
+    #[arg(long, conflicts_with_all = ["office", "note_limit"])]
     pub(crate) reader: bool,
     /// The largest late fee or correction that an office browser may sign; 0 allows none, and no
     /// new prices [default: 5000]
-    #[arg(long, requires = "office", conflicts_with = "participant", value_name = "CNY",
+    #[arg(long, requires = "office", value_name = "CNY",
         value_parser = amount::money)]
     pub(crate) note_limit: Option<Money>,
     /// Hours until the invitation expires [default: 168, or 24 for the office]
@@ -69,6 +69,28 @@ pub(crate) struct InviteArgs {
     pub(crate) max_price: Option<Price>,
 }
 
+impl InviteArgs {
+    /// The names and the code. A shell splits a code that is typed as it is shown, as in 224 480.
+    fn names_and_code(&self) -> (Vec<&String>, Option<String>) {
+        let is_half = |text: &str| text.chars().count() == 3 && text.chars().all(char::is_numeric);
+        let mut names = Vec::from_iter(&self.participant);
+        let mut code = self.code.clone();
+        if let Some(code) = code.as_mut().filter(|code| is_half(code))
+            && let Some(place) = names.iter().rposition(|name| is_half(name))
+        {
+            *code += names.remove(place);
+        }
+        (names, code)
+    }
+}
+
+/// Whom an invitation is for. The park's staff has no tenant.
+struct Holder {
+    tenant: Option<ParticipantId>,
+    /// Tells several tenants apart.
+    heading: String,
+}
+
 pub(crate) fn run(
     args: &InviteArgs,
     settings: &Settings,
@@ -80,6 +102,19 @@ pub(crate) fn run(
             "wattle invite --office --note-limit 0",
         ));
     }
+    let (names, code) = args.names_and_code();
+    if !names.is_empty() && (args.office || args.reader || args.note_limit.is_some()) {
+        return Err(Failure::usage(
+            tr!("an invitation for the park's staff names no tenant"),
+            tr!("name a tenant, or use --office"),
+        ));
+    }
+    if names.len() > 1 && code.is_some() {
+        return Err(Failure::usage(
+            tr!("a code belongs to one tenant"),
+            "wattle invite NAME --code CODE",
+        ));
+    }
     if args.office && !args.cancel {
         crate::shared::machines::authority::expiring::renew(settings);
     }
@@ -89,71 +124,97 @@ pub(crate) fn run(
     } else {
         signers(args.office, &park)?
     };
-    let holder = match (&args.participant, keys[0].0) {
+    let holders = holders(&names, args, keys[0].0, &park)?;
+    let client = park.private_client(keys[0].1.clone());
+    if args.cancel {
+        return cancel(&client, &holders, output);
+    }
+    if code.is_none() {
+        issue(&client, &holders, args.hours, &park, output)?;
+    }
+
+    for holder in &holders {
+        let request = match &code {
+            Some(code) => Some(find(&client, holder, code)?.ok_or_else(|| {
+                Failure::usage(
+                    no_match(),
+                    tr!("check the code, and that --url includes the node that issued the invitation"),
+                )
+            })?),
+            None if output.is_json() => None,
+            None => ask(&client, holder, settings)?,
+        };
+        let Some(request) = request else {
+            inform!("{}", later_text(holder, args));
+            continue;
+        };
+
+        // The user may have taken a long time to enter the code.
+        let park = Park::open(settings)?;
+        grant(args, holder.tenant, &request, &keys, &park, output)?;
+        if let (Some(tenant), (Role::Registrar, key)) = (holder.tenant, &keys[0])
+            && question::is_possible(settings)
+        {
+            credit_offer::offer(&[tenant], true, key, &park)?;
+        }
+    }
+    Ok(())
+}
+
+fn later_text(holder: &Holder, args: &InviteArgs) -> String {
+    let who = match (holder.tenant, args.note_limit) {
+        (Some(id), _) => shown::value(format!("#{id}")),
+        _ if args.reader => "--reader".to_owned(),
+        (None, Some(limit)) => {
+            format!("--office --note-limit {}", fixed(limit.0 / Money::FEN.0, 2))
+        }
+        (None, None) => "--office".to_owned(),
+    };
+    tr!(
+        "To confirm the browser, run: wattle invite {} --code CODE",
+        who
+    )
+}
+
+fn holders(
+    names: &[&String],
+    args: &InviteArgs,
+    signer: Role,
+    park: &Park<'_>,
+) -> Result<Vec<Holder>, Failure> {
+    if !names.is_empty() {
+        let registry = park.registry()?;
+        let holder = |name: &&String| {
+            Ok(Holder {
+                tenant: Some(participant::find(&registry, name)?),
+                heading: if names.len() > 1 {
+                    format!("[{}]", printable(name))
+                } else {
+                    String::new()
+                },
+            })
+        };
+        return names.iter().map(holder).collect();
+    }
+
+    let tenant = match signer {
         _ if args.office || args.reader => None,
-        (Some(name), _) => Some(participant::find(&park.registry()?, name)?),
-        (None, Role::Tenant(own)) => Some(own),
-        (None, Role::Delegate(_)) => {
+        Role::Tenant(own) => Some(own),
+        Role::Delegate(_) => {
             return Err(Failure::usage(
                 tr!("a key with limits cannot invite"),
                 tr!("ask the park office for another invitation"),
             ));
         }
-        (None, _) => {
+        _ => {
             return Err(Failure::usage(
                 tr!("no tenant was specified"),
                 tr!("name a tenant, or use --office"),
             ));
         }
     };
-    let client = park.private_client(keys[0].1.clone());
-    if args.cancel {
-        return cancel(&client, holder, output);
-    }
-    let request = match &args.code {
-        Some(code) => Some(find(&client, holder, code)?.ok_or_else(|| {
-            Failure::usage(
-                no_match(),
-                tr!("check the code, and that --url includes the node that issued the invitation"),
-            )
-        })?),
-        None => {
-            issue(&client, holder, args.hours, &park, output)?;
-            if output.is_json() {
-                None
-            } else {
-                ask(&client, holder, settings)?
-            }
-        }
-    };
-    let Some(request) = request else {
-        let who = match (holder, args.note_limit) {
-            (Some(id), _) => wattle_words::shown::value(format!("#{id}")),
-            _ if args.reader => "--reader".to_owned(),
-            (None, Some(limit)) => {
-                format!("--office --note-limit {}", fixed(limit.0 / Money::FEN.0, 2))
-            }
-            (None, None) => "--office".to_owned(),
-        };
-        inform!(
-            "{}",
-            tr!(
-                "To confirm the browser, run: wattle invite {} --code CODE",
-                who
-            )
-        );
-        return Ok(());
-    };
-    // The user may have taken a long time to enter the code.
-    let park = Park::open(settings)?;
-    grant(args, holder, &request, &keys, &park, output)?;
-
-    match (holder, &keys[0]) {
-        (Some(tenant), (Role::Registrar, key)) if question::is_possible(settings) => {
-            credit_offer::offer(&[tenant], true, key, &park)
-        }
-        _ => Ok(()),
-    }
+    let heading = String::new();
+    Ok(vec![Holder { tenant, heading }])
 }
 
 /// The keys that sign the grant. An office browser needs one grant from each office.
@@ -172,25 +233,33 @@ fn signers(is_office: bool, park: &Park<'_>) -> Result<Vec<(Role, SigningKey)>, 
         .collect()
 }
 
+/// The JSON is one invitation, or a list of several.
 fn issue(
     client: &Client,
-    holder: Option<ParticipantId>,
+    holders: &[Holder],
     hours: Option<u16>,
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let invitation = client.invite(holder, hours)?;
-    output.print(&invitation, |writer| {
-        write_qr(writer, &invitation.url)?;
-        line(writer, &invitation.url)?;
-        line(
-            writer,
-            &tr!(
-                "For one device, until {}",
-                minute_text(invitation.expires_ms, park.offset())
-            ),
-        )?;
-        if holder.is_some() {
+    let invitations = holders
+        .iter()
+        .map(|holder| client.invite(holder.tenant, hours));
+    let invitations = invitations.collect::<Result<Vec<Invitation>, _>>()?;
+    let value = match &invitations[..] {
+        [one] => serde_json::json!(one),
+        all => serde_json::json!(all),
+    };
+    output.print(&value, |writer| {
+        for (holder, invitation) in holders.iter().zip(&invitations) {
+            if holders.len() > 1 {
+                writeln!(writer, "\n{}", holder.heading)?;
+            }
+            write_qr(writer, &invitation.url)?;
+            line(writer, &invitation.url)?;
+            let until = minute_text(invitation.expires_ms, park.offset());
+            line(writer, &tr!("For one device, until {}", until))?;
+        }
+        if holders[0].tenant.is_some() {
             line(
                 writer,
                 &tr!("A phone opens the link. A computer runs: wattle login LINK"),
@@ -198,20 +267,23 @@ fn issue(
         }
         writer.flush()
     })?;
-    if let Some(warning) = invitation.address_warning() {
+    if let Some(warning) = invitations[0].address_warning() {
         review::warn(&warning);
     }
     Ok(())
 }
 
-/// Prompts until the code matches or the user enters nothing.
+/// Prompts until the code matches or the user enters nothing. Only this holder's code does, so that
+/// a caller cannot pass for another tenant.
 fn ask(
     client: &Client,
-    holder: Option<ParticipantId>,
+    holder: &Holder,
     settings: &Settings,
 ) -> Result<Option<JoinRequest>, Failure> {
     let prompt = tr!("Code shown on that device (Enter to confirm later):");
-    while let Some(code) = question::answer(settings, &prompt).filter(|code| !code.is_empty()) {
+    let prompt = format!("{} {prompt}", holder.heading);
+    while let Some(code) = question::answer(settings, prompt.trim()).filter(|code| !code.is_empty())
+    {
         match find(client, holder, &code)? {
             None => review::warn(&no_match()),
             found => return Ok(found),
@@ -221,14 +293,10 @@ fn ask(
 }
 
 /// Searches every node. The code is checked against the key here, and is never sent.
-fn find(
-    client: &Client,
-    holder: Option<ParticipantId>,
-    code: &str,
-) -> Result<Option<JoinRequest>, Failure> {
+fn find(client: &Client, holder: &Holder, code: &str) -> Result<Option<JoinRequest>, Failure> {
     let mut missing = Ok(None);
     for node in client.each_node() {
-        match invitations(&node, holder) {
+        match invitations(&node, std::slice::from_ref(holder)) {
             Ok(all) => {
                 if let Some(request) = all.iter().find_map(|it| it.confirmed_by(code)) {
                     return Ok(Some(request.clone()));
@@ -240,19 +308,19 @@ fn find(
     missing
 }
 
-fn invitations(node: &Client, holder: Option<ParticipantId>) -> Result<Vec<Invitation>, Failure> {
+fn invitations(node: &Client, holders: &[Holder]) -> Result<Vec<Invitation>, Failure> {
     let mut all = node.invitations()?.invitations;
-    all.retain(|it| it.participant == holder);
+    all.retain(|invitation| {
+        holders
+            .iter()
+            .any(|holder| holder.tenant == invitation.participant)
+    });
     Ok(all)
 }
 
-fn cancel(
-    client: &Client,
-    holder: Option<ParticipantId>,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
+fn cancel(client: &Client, holders: &[Holder], output: &mut Output<'_>) -> Result<(), Failure> {
     let on_node = |node: Client| {
-        let all = invitations(&node, holder)?;
+        let all = invitations(&node, holders)?;
         all.iter()
             .try_for_each(|it| node.cancel_invitation(&it.id))?;
         Ok(all.len())

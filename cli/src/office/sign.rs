@@ -20,6 +20,7 @@ use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
 use wattle_office::changes;
 use wattle_office::entry::Form;
+use wattle_office::entry::TerminalWork;
 use wattle_office::entry::{Review, task};
 use wattle_office::plan::derive::{self, Derived};
 use wattle_office::plan::payout;
@@ -30,7 +31,7 @@ use wattle_words::shown;
 use wattle_words::text::printable;
 
 use crate::shared::changes::replacement;
-use crate::shared::changes::review::{Gate, derived};
+use crate::shared::changes::review::{Consent, Gate, derived};
 use crate::shared::client::accounts;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::shared::client::records::NodeRecords;
@@ -41,7 +42,7 @@ use crate::shared::terminal::output::{Output, short};
 use crate::shared::terminal::question;
 
 /// `wattle sign`.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 #[command(mut_arg("yes", |yes| yes.requires("items")))]
 pub(crate) struct SignArgs {
     /// Numbers of the items to sign [default: ask about each, or list them without a terminal]
@@ -61,13 +62,22 @@ pub(crate) struct SignArgs {
         conflicts_with = "discard"
     )]
     entries: Vec<u64>,
-    /// Ask only about these items, as `wattle setup` does
-    #[arg(long, hide = true, value_name = "ITEM", conflicts_with = "items")]
+    #[arg(skip)]
     only: Vec<u64>,
 }
 
-/// Runs another `wattle` command.
-pub(crate) type Runner<'a> = &'a dyn Fn(&[String]) -> Result<(), Failure>;
+impl SignArgs {
+    /// Asks only about these items.
+    pub(crate) fn about(only: Vec<u64>) -> SignArgs {
+        SignArgs {
+            only,
+            ..SignArgs::default()
+        }
+    }
+}
+
+/// Does an item's work with the command that is responsible for it.
+type Runner = fn(TerminalWork, Consent, &Settings) -> Result<(), Failure>;
 
 enum PendingApproval {
     Deposits(Vec<UnconfirmedDeposit>),
@@ -110,13 +120,13 @@ struct Signer<'a> {
     park: Park<'a>,
     key: SigningKey,
     client: Client,
-    runner: Runner<'a>,
+    runner: Runner,
 }
 
 pub(crate) fn run(
     args: &SignArgs,
     settings: &Settings,
-    runner: Runner<'_>,
+    runner: Runner,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
@@ -490,10 +500,8 @@ impl Signer<'_> {
             let exit = item.rejection.map_or(Exit::Usage, |_| Exit::Refused);
             return Err(Failure::new(exit, problem, remedy));
         }
-        if !item.review.command.is_empty() {
-            let mut words = item.review.command.clone();
-            words.extend(yes.word());
-            return (self.runner)(&words);
+        if let Some(work) = item.review.terminal_work.clone() {
+            return (self.runner)(work, Consent::new(yes, false), self.park.settings);
         }
 
         let registry = self.client.registry()?;

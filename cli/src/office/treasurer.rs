@@ -14,15 +14,17 @@ use wattle_formats::event::Action;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
 use wattle_market::units::Money;
+use wattle_office::plan::utility_bill::UtilityBillRequest;
 use wattle_office::plan::{Plan, credit, payment, payout};
 use wattle_reports::checks::participant::ParticipantLabel;
 use wattle_words::shown;
 use wattle_words::text::printable;
 
 use crate::shared::arguments::participant;
+use crate::shared::changes::replacement::{Extent, ReplaceArgs};
 use crate::shared::changes::review::{self, Consent, Gate};
 use crate::shared::client::accounts;
-use crate::shared::client::park::{Park, TREASURER_KEY};
+use crate::shared::client::park::Park;
 use crate::shared::client::records::with_records;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
@@ -58,16 +60,10 @@ pub(crate) fn run(
     if let TreasurerCommand::Deposits(command) = command {
         return deposits::run(command, &park, &registry, output);
     }
-    let key = park.key(TREASURER_KEY)?;
-    let client = park.private_client(key.clone());
-    let treasury = Treasury {
-        park: &park,
-        registry: &registry,
-        key,
-        client,
-    };
+    let treasury = Treasury::open(&park, &registry)?;
     if let TreasurerCommand::Month(TreasurerMonthCommand::Bill(BillCommand::Record(args))) = command
-        && utility_bill::enter_again(args, &treasury, output)?
+        && let request = utility_bill::request(args, park.office(&registry))?
+        && utility_bill::enter_again(request, args.replace, args.consent, &treasury, output)?
     {
         return Ok(());
     }
@@ -144,6 +140,24 @@ pub(crate) fn run(
             }
             _ => failure,
         })
+}
+
+/// Records a utility bill, and issues the notes for the closed month that it changes.
+pub(crate) fn correct_utility_bill(
+    request: UtilityBillRequest,
+    consent: Consent,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let registry = park.registry()?;
+    let treasury = Treasury::open(park, &registry)?;
+    let replace = ReplaceArgs {
+        replace: Some(Extent::New),
+    };
+    let is_entered = utility_bill::enter_again(request, replace, consent, &treasury, output)?;
+    is_entered
+        .then_some(())
+        .ok_or_else(|| Rejection::MonthNotClosed.into())
 }
 
 fn grant_credit_to_all(

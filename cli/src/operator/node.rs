@@ -2,6 +2,8 @@
 
 pub(crate) mod args;
 mod certificate;
+pub(crate) mod connect;
+mod devices;
 mod init;
 mod join;
 mod members;

@@ -13,14 +13,14 @@ use crate::power::own_power;
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use entry::Entry;
-use offer::Offer;
+use offer::{Offer, stored_registers};
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
 use tr::tr;
-use wattle_client::api::{GATEWAY_CONFIG, GatewayMeter};
+use wattle_client::api::{GATEWAY_CONFIG, GATEWAY_OFFER, GatewayMeter};
 use wattle_client::{durable, system};
 use wattle_devices::{Basis, Device, DeviceAddress, DeviceError, Direction, Pace, Snapshot};
 use wattle_formats::registration::{MeterId, MeterKind};
@@ -71,6 +71,9 @@ pub(crate) struct AddArgs {
     /// Also accept a register that is another meter already, or replace a device that answers.
     #[arg(long)]
     force: bool,
+    /// Print no further steps, because the calling command takes them.
+    #[arg(long, hide = true)]
+    listed: bool,
 }
 
 /// A device's register that is one of the park's meters.
@@ -109,6 +112,7 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
     let mut device = Device::prepare(&address, &existing.profiles, Pace::Configured).await?;
     let snapshot = first_reading(&mut device).await?;
     let address = device.address().clone();
+    let stored = stored_registers(&mut device, &snapshot, &existing).await;
     // The earlier device may share its serial port.
     drop(device);
     let device_output = DeviceOutput {
@@ -150,12 +154,15 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
     let config = Config::parse(&args.config, &text)?;
 
     // A running gateway starts again when the offer changes, so that is written last.
-    let add = |mapping: &Mapping| offer.add(*mapping, &snapshot, args, &config);
+    let add = |mapping: &Mapping| offer.add(*mapping, &snapshot, &stored, args, &config);
     let meters: Vec<GatewayMeter> = mappings.iter().map(add).collect::<anyhow::Result<_>>()?;
     let written = durable::replace(&args.config, text.as_bytes());
     written.with_context(|| tr!("cannot write {}", args.config.display()))?;
     let file = offer.write(&config)?;
 
+    if args.listed {
+        return offer::publish(&file).with_context(|| tr!("cannot write {}", GATEWAY_OFFER));
+    }
     let is_new = |meter: &GatewayMeter| !existing.has_meter(meter.meter);
     print_steps(args, &file, meters.iter().any(is_new))?;
     let new_meters = Vec::from_iter(meters.into_iter().filter(is_new));
@@ -307,7 +314,7 @@ fn print_steps(args: &AddArgs, offer: &Path, has_new_meter: bool) -> io::Result<
             let advice = tr!(
                 "the office must adopt this change. Give it a copy of {}, which holds no secret. \
                  It runs this, without the file if the gateway is on its own computer:",
-                wattle_client::api::GATEWAY_OFFER
+                GATEWAY_OFFER
             );
             writeln!(output, "{advice}\n  wattle metering adopt adopt.json")
         }

@@ -25,7 +25,6 @@ use wattle_office::records::{ParkBooks, Proposal, Rehearsed, registry_of};
 use wattle_reports::checks::billing::stage;
 use wattle_reports::closing::Closing;
 use wattle_reports::draft::DraftReport;
-use wattle_words::document::Report as _;
 
 use super::args::DraftArgs;
 use super::compare;
@@ -302,11 +301,10 @@ pub(super) fn approve(
     let considered = considered(reconciled.as_ref(), park);
     let mut warnings = approval::problems(shown, considered, unsigned, office);
     let remarks = input_remarks(shown, reconciled.as_ref(), &warnings, office);
-    DraftReport::new(&draft, shown, &registry.participants, offset)
-        .reconciled(reconciled.as_ref())
-        .with_remarks(remarks)
-        .document()
-        .write_text(&mut io::stderr())?;
+    let report = DraftReport::new(&draft, shown, &registry.participants, offset);
+    let report = report.reconciled(reconciled.as_ref()).with_remarks(remarks);
+    let review = &mut Output::new(false, io::stderr()).verbose(output.is_verbose());
+    print(&report, ReportFormat::Text, review)?;
     // No reason can replace a missing fact.
     let is_approvable = warnings.iter().all(|it| it.kind != DoubtKind::Missing);
     let can_ask = is_approvable && !consent.yes.is_given() && !consent.dry_run;

@@ -13,6 +13,7 @@ use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
+use wattle_market::interval::LocalMonth;
 use wattle_market::units::Money;
 use wattle_office::plan::note::NoteRequest;
 use wattle_office::plan::{Plan, note as planner};
@@ -92,11 +93,13 @@ pub(super) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     match command {
-        NoteCommand::Issue(args) => {
-            let office = Office::open(park, registry)?;
-            let notes = [manual(args, &office.client, park, registry)?];
-            office.issue_manual(&notes, args.consent, output)
-        }
+        NoteCommand::Issue(args) => issue(
+            &request(args, registry)?,
+            args.month,
+            args.consent,
+            park,
+            output,
+        ),
         NoteCommand::Reverse {
             number,
             reason,
@@ -280,18 +283,26 @@ fn post(
     Ok(outcome)
 }
 
-fn manual(
-    args: &NoteArgs,
-    client: &Client,
+/// Signs a note for a closed month, and posts it if the registrar's key is at hand.
+pub(crate) fn issue(
+    request: &NoteRequest,
+    month: LocalMonth,
+    consent: Consent,
     park: &Park<'_>,
-    registry: &Registry,
-) -> Result<Note, Failure> {
-    let month = client
-        .months()?
-        .months
-        .into_iter()
-        .find(|own| own.month == args.month);
-    let month = month.ok_or(Rejection::MonthNotClosed)?;
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let registry = park.registry()?;
+    let office = Office::open(park, &registry)?;
+    let months = office.client.months()?.months;
+    let closed = months.iter().find(|closed| closed.month == month);
+    let note = request.note(
+        closed.ok_or(Rejection::MonthNotClosed)?,
+        park.office(&registry),
+    )?;
+    office.issue_manual(&[note], consent, output)
+}
+
+fn request(args: &NoteArgs, registry: &Registry) -> Result<NoteRequest, Failure> {
     let amount = args.debit.or(args.credit).ok_or(Rejection::AmountInvalid)?;
     let kind = match args.kind {
         NoteKind::Adjustment => LineKind::Other,
@@ -309,5 +320,5 @@ fn manual(
     let mut request = NoteRequest::new(participant, (kind, amount), &args.reason, evidence);
     (request.is_credit, request.energy, request.vat_bp) =
         (args.credit.is_some(), args.energy, args.vat);
-    Ok(request.note(&month, park.office(registry))?)
+    Ok(request)
 }

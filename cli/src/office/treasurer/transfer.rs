@@ -17,7 +17,7 @@ use super::args::TransferArgs;
 use crate::shared::arguments::participant;
 use crate::shared::changes::review::ConfirmedAction;
 use crate::shared::client::accounts;
-use crate::shared::client::park::{Park, REGISTRAR_KEY, RecordedEvent};
+use crate::shared::client::park::{Park, REGISTRAR_KEY, RecordedEvent, TREASURER_KEY};
 use crate::shared::client::records::if_available;
 use crate::shared::terminal::failure::Failure;
 
@@ -29,7 +29,17 @@ pub(super) struct Treasury<'a> {
     pub(super) client: Client,
 }
 
-impl Treasury<'_> {
+impl<'a> Treasury<'a> {
+    pub(super) fn open(park: &'a Park<'a>, registry: &'a Registry) -> Result<Self, Failure> {
+        let key = park.key(TREASURER_KEY)?;
+        Ok(Treasury {
+            park,
+            registry,
+            client: park.private_client(key.clone()),
+            key,
+        })
+    }
+
     /// Signs until the first rejection, and returns the last outcome. What a utility bill changes
     /// in the tenants' terms needs the registrar's key, without which nothing is signed.
     pub(super) fn sign_all(

@@ -12,8 +12,8 @@ use wattle_office::plan::utility_bill::{self, UtilityBillRequest};
 
 use super::args::BillRecordArgs;
 use super::transfer::Treasury;
-use crate::shared::changes::replacement::AvailableKeys;
-use crate::shared::changes::review::{self, Gate};
+use crate::shared::changes::replacement::{AvailableKeys, ReplaceArgs};
+use crate::shared::changes::review::{self, Consent, Gate};
 use crate::shared::client::records::with_records;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
@@ -31,6 +31,7 @@ pub(super) fn request(
     let mut request = UtilityBillRequest::new(args.month, bill);
     request.items = [args.power_factor, args.overrun, args.exports];
     request.energy_charge = args.energy_charge;
+    request.reason.clone_from(&args.reason);
     entry::utility_bill::fill(&mut request, &args.lines.fields(), park)?;
     if let Some(purchases) = args.purchases {
         request.set_purchases(purchases);
@@ -40,16 +41,17 @@ pub(super) fn request(
 
 /// Returns false if the bill is simply recorded, or rejected because nobody confirms a replacement.
 pub(super) fn enter_again(
-    args: &BillRecordArgs,
+    mut request: UtilityBillRequest,
+    replace: ReplaceArgs,
+    consent: Consent,
     treasury: &Treasury<'_>,
     output: &mut Output<'_>,
 ) -> Result<bool, Failure> {
     let park = treasury.park;
     let registry = treasury.registry;
     let key = &treasury.key;
-    let mut request = request(args, park.office(registry))?;
     let status = treasury.client.billing(None)?;
-    let reason = args
+    let reason = request
         .reason
         .clone()
         .unwrap_or_else(utility_bill::late_reason);
@@ -57,7 +59,7 @@ pub(super) fn enter_again(
     let (old, correction, planned) = with_records(park, registry, key, |records| {
         let plan = pass_on::enter(&request, &status, park.office(registry), records);
         (
-            utility_bill::recorded(args.month, &status, records),
+            utility_bill::recorded(request.month, &status, records),
             request.correction(records),
             plan,
         )
@@ -68,7 +70,7 @@ pub(super) fn enter_again(
             .as_ref()
             .is_some_and(|rules| rules.from <= closed.from())
     });
-    if !args.replace.is_allowed(args.consent, park) {
+    if !replace.is_allowed(consent, park) {
         let has_averages = registry
             .leases()
             .is_some_and(|it| !it.average_prices.is_empty());
@@ -105,7 +107,7 @@ pub(super) fn enter_again(
     };
     let count = plan.actions.len();
     plan.append(calculate()?.map(|it| it.plan).unwrap_or_default());
-    let gate = Gate::with_key(park, registry, args.consent, key.clone())
+    let gate = Gate::with_key(park, registry, consent, key.clone())
         .with_question(tr!("Sign this change?"));
     let Some(actions) = gate.confirm(plan, output)?.filter(|it| !it.is_empty()) else {
         return review::print_unsigned(output).map(|()| true);
@@ -121,7 +123,7 @@ pub(super) fn enter_again(
         let mut shown = Output::new(false, io::sink());
         shown.doubts.clone_from(&output.doubts);
         let actions = Gate::follow_up(park, registry, key.clone())
-            .confirm(keys.signable(&calculated, args.consent)?, &mut shown)?;
+            .confirm(keys.signable(&calculated, consent)?, &mut shown)?;
         keys.sign(&calculated, actions.unwrap_or_default(), park, registry)?;
         notes = calculated.notes;
     }
@@ -132,7 +134,7 @@ pub(super) fn enter_again(
             "{}",
             tr!(
                 "The utility bill for {0} is recorded. Notes: {1}",
-                args.month,
+                request.month,
                 notes.len()
             )
         )

@@ -7,6 +7,7 @@ use clap::{Args as ClapArgs, Subcommand};
 use tr::tr;
 use wattle_client::api::GATEWAY_OFFER;
 
+use super::devices::Device;
 use crate::shared::machines::authority::NODE_DAYS;
 use crate::shared::machines::enrollment::Token;
 
@@ -48,7 +49,8 @@ pub(crate) enum NodeCommand {
     /// Add a node to an existing park as a non-voting learner (registrar)
     ///
     /// Prints what the building must type, and waits for its machine. It then adopts that
-    /// building's meters, and offers the promotion once three machines are always on.
+    /// building's meters, and offers the promotion once three machines are always on. Repeat it to
+    /// replace a meter or the machine.
     ///
     /// With a node.json from `wattle node init --join`, it writes the registration to a file. Save
     /// that as `registration` next to the node's configuration.
@@ -83,6 +85,11 @@ pub(crate) struct NodeJoinArgs {
     /// Number of the building that houses the node [default: the node's ID]
     #[arg(long)]
     pub(crate) building: Option<u16>,
+
+    /// Ask for the address of the device with these meters, such as import=1,export=2, and add it
+    /// to the packaged gateway; repeatable. Its last address may follow after a space
+    #[arg(long = "meter", value_name = "TOTAL=ID", conflicts_with = "gateway")]
+    pub(crate) devices: Vec<Device>,
 
     /// Bring along the meters of this machine's gateway, or those in FILE, and start the packaged
     /// gateway
@@ -119,7 +126,8 @@ pub(crate) struct NodeRegisterArgs {
     #[arg(value_name = "NODE.JSON")]
     pub(crate) record: Option<PathBuf>,
 
-    /// The machine's building, whose listed meters its gateway reads [default: the node's ID]
+    /// The machine's building, whose listed meters its gateway reads [default: the first whose
+    /// meters are not read yet, or else the node's ID]
     #[arg(long, conflicts_with_all = ["record", "out"])]
     pub(crate) building: Option<u16>,
 

@@ -11,13 +11,14 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_client::api::{GatewayMeter, NodeAddress};
+use wattle_client::api::{GATEWAY_OFFER, GatewayMeter, NodeAddress};
 use wattle_client::roster::{self, host_and_port};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hex;
 use wattle_words::text::printable;
 
 use super::args::{NodeInitArgs, NodeJoinArgs};
+use super::devices;
 use crate::shared::changes::adoption::read_offer;
 use crate::shared::changes::review::warn;
 use crate::shared::client::trust::GENESIS_FILE;
@@ -67,7 +68,8 @@ pub(super) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let data = settings.data_dir()?;
-    let meters = args.gateway.as_deref().map(read_offer).transpose()?;
+    let meters = offered_meters(args, settings)?;
+    let has_meters = !meters.is_empty();
     let mut machine = Machine {
         args,
         settings,
@@ -75,7 +77,7 @@ pub(super) fn run(
         id: args.token.node,
         shown: None,
         chosen: None,
-        meters: meters.unwrap_or_default(),
+        meters,
     };
     directory::finish_retiring(settings)?;
     let application = match machine.progress()? {
@@ -88,12 +90,32 @@ pub(super) fn run(
     settings.return_files_to_owner()?;
     let id = application.record.node.id;
     let mut lines = vec![service::start(id, settings)?];
-    if let Some(offer) = &args.gateway {
+    if has_meters {
+        let offer = args.gateway.as_deref().unwrap_or(Path::new(GATEWAY_OFFER));
         lines.push(service::start_gateway(offer, data)?);
     }
     output.print(&application.record, |writer| {
         writeln!(writer, "{}", lines.join("\n"))
     })
+}
+
+/// Adds the listed devices, unless this token has brought the park's files already.
+fn offered_meters(args: &NodeJoinArgs, settings: &Settings) -> Result<Vec<GatewayMeter>, Failure> {
+    if args.devices.is_empty() {
+        return args.gateway.as_deref().map_or(Ok(Vec::new()), read_offer);
+    }
+    let saved: Option<Progress> = folder::read_json(&settings.data_dir()?.join(PROGRESS_FILE))?;
+    if let Some(saved) = saved
+        && saved.has_files
+        && saved.application.secret == args.token.secret
+    {
+        return Ok(saved.application.meters);
+    }
+
+    let own = args.listen.filter(|address| !address.is_unspecified());
+    let own = SocketAddr::new(own.unwrap_or(Ipv4Addr::LOCALHOST.into()), args.api_port);
+    devices::add(&args.devices, &format!("https://{own}"), settings)?;
+    devices::offered()
 }
 
 impl Machine<'_> {

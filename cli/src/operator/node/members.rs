@@ -1,7 +1,7 @@
 //! `wattle node register|promote|demote|remove`: the registrar's membership changes.
 
-mod building;
-mod promotion;
+pub(super) mod building;
+pub(super) mod promotion;
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs as _};
 
@@ -14,16 +14,18 @@ use wattle_formats::event::SignedEvent;
 use wattle_formats::hex;
 use wattle_formats::nodes::{NodeRecord, NodeStanding, seal_quorum};
 use wattle_formats::registration::NodeId;
+use wattle_market::point::BuildingId;
 use wattle_office::plan::Plan;
 
 use super::args::{NodeIdArgs, NodeRegisterArgs};
+use super::connect;
 use crate::shared::changes::review::{Consent, Gate};
 use crate::shared::client::addresses;
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::machines::authority::{Authority, NODE_DAYS};
-use crate::shared::machines::enrollment::office::{Delivery, Office, Vacancies};
+use crate::shared::machines::enrollment::office::{Delivery, Office, Vacancies, is_unfinished};
 use crate::shared::machines::node_file::NodeFile;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
@@ -32,6 +34,9 @@ use crate::shared::terminal::question;
 /// Where the office waits for a machine, unless a flag names another port.
 pub(super) const OFFICE_PORT: u16 = 8079;
 
+/// Keeps the token and the confirmed machine until its node runs.
+pub(super) const SESSION_FILE: &str = "joining.json";
+
 /// Registers a node, and writes the registration file that the node presents to its peers.
 pub(super) fn register(
     args: &NodeRegisterArgs,
@@ -39,7 +44,11 @@ pub(super) fn register(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let Some(path) = &args.record else {
-        return register_by_token(args, settings, output);
+        let request = Vacancy {
+            building: args.building,
+            listen: args.listen,
+        };
+        return admit(request, settings, output);
     };
     let file = NodeFile::read(path)?;
     let record = file.node.record();
@@ -93,20 +102,36 @@ pub(super) fn register(
     recorded.print(output)
 }
 
+/// The machine that the office waits for.
+pub(super) struct Vacancy {
+    /// Without it, the machine is for the first building whose meters are not read yet.
+    pub(super) building: Option<u16>,
+    /// Without it, the office listens at its address on the way to the park's nodes.
+    pub(super) listen: Option<SocketAddr>,
+}
+
 /// Waits for one machine. If it is a member already, it only gets its files and a new certificate.
-fn register_by_token(
-    args: &NodeRegisterArgs,
+pub(super) fn admit(
+    vacancy: Vacancy,
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let listen = args.listen.map_or_else(|| own_address(&park), Ok)?;
+    let listen = vacancy.listen.map_or_else(|| own_address(&park), Ok)?;
     check_reachable(listen, &park)?;
     let key = park.key(REGISTRAR_KEY)?;
     let authority = Authority::load_or_create(settings)?;
     let network_key = settings.data_dir()?.join("network.key");
     folder::read(&network_key)
         .map_err(|it| it.with_next(tr!("copy network.key from the data directory of a node")))?;
+
+    let building = match vacancy.building {
+        None if question::is_possible(settings) => connect::next_building(&park)?,
+        stated => stated,
+    };
+    if let Some(building) = building.filter(|_| !is_unfinished(SESSION_FILE, settings)) {
+        offer_removal(BuildingId(building), &park)?;
+    }
 
     let registry = park.registry()?;
     let next = registry
@@ -116,9 +141,10 @@ fn register_by_token(
         .max()
         .unwrap_or(0)
         + 1;
-    let join_flags = building::print_steps(args.building, NodeId(next), park.office(&registry));
+    let join_flags =
+        building::join_flags(building, NodeId(next), park.office(&registry), settings)?;
     let vacancies = Vacancies {
-        file: "joining.json",
+        file: SESSION_FILE,
         listen,
         nodes: next..=next,
         registered: registry.nodes,
@@ -190,13 +216,36 @@ fn register_by_token(
     drop(office);
     output.print(&file, |writer| writeln!(writer, "{text}"))?;
 
-    let adopted = offer.map_or(Ok(()), |file| {
-        building::adopt(&file, args.building, settings)
-    });
+    let adopted = offer.map_or(Ok(()), |file| building::adopt(&file, building, settings));
     if is_running {
         promotion::offer(settings)?;
     }
     adopted
+}
+
+/// A lost machine counts toward every majority until it is removed.
+fn offer_removal(building: BuildingId, park: &Park<'_>) -> Result<(), Failure> {
+    let is_silent = |node: &RegisteredNode| {
+        node.building == building
+            && node.wanted != Some(NodeStanding::Removed)
+            && park
+                .status
+                .unreached
+                .iter()
+                .any(|peer| peer.node == node.id)
+    };
+    for node in park.client.park()?.nodes.into_iter().filter(is_silent) {
+        let prompt = tr!(
+            "Node {0} in building {1} does not answer. Does a new machine replace it permanently?",
+            node.id,
+            building.0
+        );
+        if question::ask_yes_no(park.settings, &prompt) == Some(true) {
+            let output = &mut Output::new(false, std::io::stderr());
+            remove(&NodeIdArgs { id: node.id.0 }, false, park.settings, output)?;
+        }
+    }
+    Ok(())
 }
 
 /// This computer's address on the way to the park's nodes.

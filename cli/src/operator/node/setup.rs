@@ -1,5 +1,5 @@
-//! `wattle setup`: takes one computer from nothing to the office's page, by running the commands
-//! that an operator would type. Each step first looks at what an earlier run has left.
+//! `wattle setup`: takes one computer from nothing to the office's page, by the steps
+//! that an operator would take. Each step first looks at what an earlier run has left.
 
 mod answers;
 pub(crate) mod args;
@@ -15,6 +15,7 @@ mod process;
 mod recovery_key;
 mod restore;
 mod rewind;
+pub(crate) mod step;
 mod sudo;
 mod summary;
 mod units;
@@ -48,10 +49,8 @@ use crate::shared::terminal::{messages, question};
 use answers::{Address, Progress};
 use args::SetupArgs;
 use process::Node;
+use step::{Runner, Step};
 use summary::{Lifetime, Summary};
-
-/// Runs another `wattle` command.
-type Runner<'a> = &'a dyn Fn(&[String], &Settings, &mut Output<'_>) -> Result<(), Failure>;
 
 struct Setup<'a> {
     progress: Progress,
@@ -68,14 +67,14 @@ struct Setup<'a> {
     /// Where the backup was before this command.
     earlier_backup: Option<PathBuf>,
     given: &'a Settings,
-    runner: Runner<'a>,
+    runner: Runner,
     is_verbose: bool,
 }
 
 pub(crate) fn run(
     args: &SetupArgs,
     settings: &Settings,
-    runner: Runner<'_>,
+    runner: Runner,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let office = sudo::office_directory(args, settings)?;
@@ -142,6 +141,18 @@ pub(super) fn desktop_node(settings: &Settings) -> Result<Option<NodeId>, Failur
     let desktop =
         Progress::read(office)?.filter(|saved| !saved.is_service && !units::serve(office));
     Ok(desktop.map(|saved| saved.node))
+}
+
+/// The node that setup runs for this data directory.
+pub(super) fn own_node(settings: &Settings) -> Result<Option<NodeId>, Failure> {
+    Ok(Progress::read(settings.data_dir()?)?.map(|saved| saved.node))
+}
+
+/// That node's URL on this computer, if it is a real park's and other computers can reach it.
+pub(super) fn local_url(settings: &Settings) -> Result<Option<String>, Failure> {
+    let saved = Progress::read(settings.data_dir()?)?;
+    let open = saved.filter(|saved| saved.address.host.is_some() && !saved.park.is_practice());
+    Ok(open.and_then(|saved| saved.address.urls().pop()))
 }
 
 /// The learners that a restore in this data directory has left behind, with their addresses.
@@ -338,7 +349,7 @@ impl Setup<'_> {
         if has_moved {
             // A node that has rejoined knows the park only once it has caught up.
             messages::suppressed(|| node.wait_until(|status| is_member(status, status.node)))?;
-            self.quietly("login", &self.address.urls(), &self.settings())?;
+            self.take(Step::Login(self.address.urls()))?;
             self.progress.is_moving = false;
             let earlier = self.progress.installed.replace(self.address.clone());
             let earlier = earlier.filter(|it| it.host.is_some() && self.address.host.is_some());
@@ -401,7 +412,8 @@ impl Setup<'_> {
 
     fn apply_defaults(&self) -> Result<(), Failure> {
         let settings = self.settings();
-        self.quietly("registrar start --yes", &[], &settings)?;
+        let reading_day = self.progress.park.reading_day;
+        self.take(Step::Start { reading_day })?;
         if self.progress.park.is_practice() {
             self.add_samples(Park::open(&settings)?.genesis.body())?;
         }
@@ -461,19 +473,15 @@ impl Setup<'_> {
         settings
     }
 
-    /// Runs a command with further arguments, and returns its JSON. Its messages need `--verbose`.
-    fn quietly(
-        &self,
-        command: &str,
-        arguments: &[String],
-        settings: &Settings,
-    ) -> Result<Vec<u8>, Failure> {
-        let words = command.split(' ').map(str::to_owned);
-        let words = Vec::from_iter(words.chain(arguments.iter().cloned()));
-        let mut printed = Vec::new();
+    fn take(&self, step: Step) -> Result<(), Failure> {
+        self.take_with(step, &self.settings()).map(drop)
+    }
 
-        let mut work = || {
-            let result = (self.runner)(&words, settings, &mut Output::new(true, &mut printed));
+    /// Takes a step, and returns its JSON. Its messages need `--verbose`.
+    fn take_with(&self, step: Step, settings: &Settings) -> Result<Vec<u8>, Failure> {
+        let mut printed = Vec::new();
+        let work = || {
+            let result = (self.runner)(step, settings, &mut Output::new(true, &mut printed));
             derived::after_command(settings);
             result.and(self.return_files())
         };
@@ -485,8 +493,8 @@ impl Setup<'_> {
         Ok(printed)
     }
 
-    fn json<T: DeserializeOwned>(&self, command: &str, arguments: &[String]) -> Result<T, Failure> {
-        let printed = self.quietly(command, arguments, &self.settings())?;
+    fn result_of<T: DeserializeOwned>(&self, step: Step) -> Result<T, Failure> {
+        let printed = self.take_with(step, &self.settings())?;
         Ok(serde_json::from_slice(&printed).expect("the command prints this type"))
     }
 }

@@ -36,7 +36,7 @@ pub(crate) enum ParkCommand {
 type Founding = Option<RuleSet>;
 
 /// `wattle park init`.
-#[derive(Debug, ClapArgs)]
+#[derive(Debug, Default, ClapArgs)]
 pub(crate) struct ParkInitArgs {
     /// The node.json from `wattle node init`; repeat for each initial node
     #[arg(

@@ -88,7 +88,7 @@ pub(crate) enum RecoveryCommand {
         #[arg(long)]
         yes: bool,
         /// Proceed if the office has a browser, for a command that warns of this itself
-        #[arg(long, hide = true)]
+        #[arg(skip)]
         with_browsers: bool,
     },
 }
@@ -102,7 +102,7 @@ pub(crate) enum Office {
 }
 
 /// `wattle recovery replace computer`.
-#[derive(Debug, ClapArgs)]
+#[derive(Debug, Default, ClapArgs)]
 pub(crate) struct ComputerArgs {
     /// A listed key that the lost computer did not hold; repeatable
     #[arg(long, value_name = "KEY", conflicts_with = "new")]
@@ -119,7 +119,7 @@ pub(crate) struct ComputerArgs {
 }
 
 /// The keys that sign a request.
-#[derive(Debug, ClapArgs)]
+#[derive(Debug, Default, ClapArgs)]
 pub(crate) struct SignerArgs {
     /// Key to sign with; repeatable. Defaults to registrar.pem and treasurer.pem in the data
     /// directory
@@ -128,7 +128,7 @@ pub(crate) struct SignerArgs {
 }
 
 /// How a request is signed and delivered.
-#[derive(Debug, ClapArgs)]
+#[derive(Debug, Default, ClapArgs)]
 pub(crate) struct RequestArgs {
     #[command(flatten)]
     pub(crate) signers: SignerArgs,

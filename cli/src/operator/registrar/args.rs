@@ -85,7 +85,7 @@ pub(crate) enum RegistrarCommand {
 }
 
 /// `wattle registrar start`.
-#[derive(Debug, ClapArgs)]
+#[derive(Debug, Default, ClapArgs)]
 pub(crate) struct StartArgs {
     /// Maximum order price [default: the highest retail price of any tariff]
     #[arg(long, value_name = "PRICE", value_parser = amount::price)]
@@ -146,7 +146,7 @@ pub(crate) enum Switch {
 }
 
 /// `wattle registrar import`.
-#[derive(Debug, ClapArgs)]
+#[derive(Debug, Default, ClapArgs)]
 pub(crate) struct RegistryImportArgs {
     /// CSV file or workbook
     pub(crate) file: PathBuf,

@@ -181,7 +181,7 @@ pub(super) fn run(
     if !changes.overwritten().is_empty() {
         gate = gate.with_question(tr!("Replace these values?"));
     } else if work.new_meters.iter().any(|it| it.0 != MeterKind::Load) {
-        gate = gate.with_question(tr!(
+        gate = gate.with_step(tr!(
             "A meter's kind cannot be changed later. Register these meters?"
         ));
     }
@@ -234,10 +234,14 @@ pub(super) fn run(
     })?;
     report.check()?;
 
-    let new_tenants = Vec::from_iter(steps().filter_map(|step| match &step.action {
+    let mut new_tenants = Vec::from_iter(steps().filter_map(|step| match &step.action {
         Action::RegisterParticipant(tenant) => Some(tenant.id),
         _ => None,
     }));
+    // An import that was interrupted at the offer has registered its tenants already.
+    if count == 0 && !args.yes.is_given() && question::is_possible(settings) {
+        new_tenants.extend(registry.participants.iter().map(|tenant| tenant.id));
+    }
     match key.filter(|_| !args.dry_run) {
         Some(key) => credit_offer::offer(
             &new_tenants,
@@ -347,7 +351,7 @@ impl Sources for ImportSources<'_> {
     fn generate(&mut self, role: Role) -> Option<PublicKey> {
         let name = match role {
             Role::Meter(meter) => meter_key(meter),
-            Role::Tenant(tenant) => format!("tenant-{tenant}.pem"),
+            Role::Tenant(tenant) => format!("{}{tenant}.pem", keys::TENANT_PREFIX),
             _ => return None,
         };
         self.attempt(|desk| desk.keys.provide(&name))

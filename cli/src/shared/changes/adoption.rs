@@ -8,10 +8,14 @@ use tr::tr;
 use wattle_client::api::{GATEWAY_OFFER, GatewayMeter};
 use wattle_files::ratio_text;
 use wattle_formats::registration::{MeterId, Ratio};
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
-use wattle_office::plan::adoption::{self, Answers, LastRegister, Opening, Question, Subject};
+use wattle_office::plan::adoption::{
+    self, Answers, LastRegister, Opening, OpeningSource, Question, Subject,
+};
 use wattle_office::values;
 use wattle_words::amount;
+use wattle_words::date::Date;
 
 use crate::shared::changes::last_bill;
 use crate::shared::changes::review::{Consent, Gate};
@@ -21,7 +25,7 @@ use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
-use crate::shared::terminal::question;
+use crate::shared::terminal::question::{self, is_no};
 
 /// The meters in a gateway's `adopt.json`.
 pub(crate) fn read_offer(file: &Path) -> Result<Vec<GatewayMeter>, Failure> {
@@ -47,10 +51,10 @@ pub(crate) fn read_offer(file: &Path) -> Result<Vec<GatewayMeter>, Failure> {
 /// The answers that a script gives.
 #[derive(Debug, Default, Args)]
 pub(crate) struct AnswerArgs {
-    /// A meter's register when its billing began, such as 3=41280.5kWh; 3=unknown leaves the
-    /// energy up to now unbilled (repeatable)
-    #[arg(long, value_name = "ID=ENERGY", value_parser = register_or_unknown)]
-    opening: Vec<(MeterId, Option<WattHours>)>,
+    /// A meter's register when its billing began, such as 3=41280.5kWh, or on another day, as in
+    /// 3=40950kWh@2027-01-14; 3=unknown leaves the energy up to now unbilled (repeatable)
+    #[arg(long, value_name = "ID=ENERGY", value_parser = opening)]
+    opening: Vec<(MeterId, Option<DatedRegister>)>,
     /// A meter's last register before it was replaced or restarted; 3=unknown leaves the energy
     /// since its latest reading unbilled (repeatable)
     #[arg(long, value_name = "ID=ENERGY", value_parser = register_or_unknown)]
@@ -67,11 +71,38 @@ pub(crate) struct AnswerArgs {
     take_over: Vec<u32>,
 }
 
+/// A register, with the day of its reading if that was stated.
+#[derive(Debug, Clone, Copy)]
+struct DatedRegister {
+    register: WattHours,
+    date: Option<Date>,
+}
+
+impl DatedRegister {
+    fn parse(text: &str, energy: fn(&str) -> Result<WattHours, String>) -> Result<Self, String> {
+        let (register, date) = text
+            .split_once('@')
+            .map_or((text, None), |(register, date)| (register, Some(date)));
+        Ok(DatedRegister {
+            register: energy(register.trim())?,
+            date: date.map(str::parse).transpose()?,
+        })
+    }
+
+    /// `usual` is the time of a register without a date, unless that is its billing's start.
+    fn opening(self, usual: Option<DeliveryInterval>, park: &Park<'_>) -> Opening {
+        let at = self.date.map(|date| date.first(park.offset())).or(usual);
+        at.map_or(Opening::Stated(self.register), |at| {
+            Opening::Dated(self.register, at)
+        })
+    }
+}
+
 impl AnswerArgs {
-    fn answers(&self) -> Answers {
+    fn answers(&self, park: &Park<'_>) -> Answers {
         let mut answers = Answers::default();
         for (meter, register) in &self.opening {
-            let opening = register.map_or(Opening::Unknown, Opening::Stated);
+            let opening = register.map_or(Opening::Unknown, |dated| dated.opening(None, park));
             answers.openings.insert(*meter, opening);
         }
         for (meter, register) in &self.last {
@@ -99,7 +130,7 @@ pub(crate) fn adopt(
     let office = park.office(&registry);
     let key = park.key(REGISTRAR_KEY)?;
 
-    let mut answers = stated.answers();
+    let mut answers = stated.answers(park);
     let directory = park.settings.data_dir()?;
     let ids = meters.iter().map(|offered| offered.meter);
     let without_key = ids.filter(|id| !directory.join(meter_key(*id)).exists());
@@ -115,7 +146,7 @@ pub(crate) fn adopt(
         open.retain(|one| !asked.contains(&(one.meter, one.subject)));
         is_asking = open.iter().any(|one| one.subject == Subject::Last);
         for one in open {
-            ask(&one, &mut answers, park.settings);
+            ask(&one, &mut answers, park);
             asked.push((one.meter, one.subject));
         }
     }
@@ -124,7 +155,7 @@ pub(crate) fn adopt(
         adoption::plan(meters, &answers, office, records)
     })??;
     Gate::with_key(park, &registry, consent, key)
-        .with_question(tr!("Let the gateway report these meters?"))
+        .with_step(tr!("Let the gateway report these meters?"))
         .run(plan, output)?;
 
     // Tenants can trade as soon as their meters report.
@@ -135,7 +166,8 @@ pub(crate) fn adopt(
 }
 
 /// Adds the answer, unless the input has ended.
-fn ask(open: &Question, answers: &mut Answers, settings: &Settings) {
+fn ask(open: &Question, answers: &mut Answers, park: &Park<'_>) {
+    let settings = park.settings;
     open.text.iter().for_each(|text| inform!("{text}"));
     let meter = open.meter;
     let known_or_not = |prompt: String| {
@@ -146,11 +178,7 @@ fn ask(open: &Question, answers: &mut Answers, settings: &Settings) {
 
     match open.subject {
         Subject::Opening => {
-            let advice =
-                tr!("If nobody knows it, type n. The energy up to now is then not billed.");
-            inform!("{advice}");
-            let typed = known_or_not(tr!("Its register at that time, in kWh as displayed:"));
-            let opening = typed.map(|known| known.map_or(Opening::Unknown, Opening::Stated));
+            let opening = ask_opening(open.source, park);
             answers.openings.extend(opening.map(|own| (meter, own)));
         }
         Subject::Last => {
@@ -181,6 +209,35 @@ fn ask(open: &Question, answers: &mut Answers, settings: &Settings) {
     }
 }
 
+fn ask_opening(source: Option<OpeningSource>, park: &Park<'_>) -> Option<Opening> {
+    let (stored, sheet) = match source {
+        Some(OpeningSource::Stored(register)) => (Some(register), None),
+        Some(OpeningSource::Sheet(at)) => (None, Some(at)),
+        None => (None, None),
+    };
+    let prompt = match (stored, sheet) {
+        (Some(_), _) => tr!("Its register at that time, in kWh (Enter for the stored one):"),
+        (_, Some(at)) => tr!(
+            "Its register on {}, in kWh as displayed:",
+            Date::of(at.start(), park.offset())
+        ),
+        _ => tr!("Its register at that time, in kWh as displayed:"),
+    };
+    if stored.is_none() {
+        let advice = tr!(
+            "For another day's register, add its date, as in 41280.5@2027-01-14. If nobody knows \
+             one, type n. The energy up to now is then not billed."
+        );
+        inform!("{advice}");
+    }
+
+    question::until_valid(park.settings, &prompt, |typed| match stored {
+        Some(register) if typed.is_empty() => Ok(Opening::Stated(register)),
+        _ if is_no(typed) => Ok(Opening::Unknown),
+        _ => Ok(DatedRegister::parse(typed, amount::kwh)?.opening(sheet, park)),
+    })
+}
+
 fn ask_ratio(proposed: Option<Ratio>, settings: &Settings) -> Option<Ratio> {
     let prompt = match proposed {
         Some(ratio) => tr!("Its transformer ratio (Enter for {}):", ratio_text(ratio)),
@@ -193,10 +250,6 @@ fn ask_ratio(proposed: Option<Ratio>, settings: &Settings) -> Option<Ratio> {
         _ => (!is_no(typed)).then(|| values::ratio(typed)).transpose(),
     });
     typed.flatten()
-}
-
-fn is_no(typed: &str) -> bool {
-    matches!(typed, "n" | "N" | "no" | "否")
 }
 
 /// Splits `3=VALUE`.
@@ -218,6 +271,14 @@ fn register_or_unknown(text: &str) -> Result<(MeterId, Option<WattHours>), Strin
         Some((meter, "unknown")) => Ok((meter, None)),
         _ => register(text).map(|(meter, register)| (meter, Some(register))),
     }
+}
+
+/// Parses `3=41280.5kWh`, `3=41280.5kWh@2027-01-14` or `3=unknown`.
+fn opening(text: &str) -> Result<(MeterId, Option<DatedRegister>), String> {
+    let missing = || tr!("expected a meter and its register, such as 3=41280.5kWh");
+    let (meter, value) = of_meter(text).ok_or_else(missing)?;
+    let dated = (value != "unknown").then(|| DatedRegister::parse(value, amount::energy));
+    Ok((meter, dated.transpose()?))
 }
 
 /// Parses `3=400/5`.

@@ -65,7 +65,7 @@ pub(crate) fn offer(
     if plan.actions.len() > NAMED_MAX {
         inform!("{}", tr!("  and {} more", plan.actions.len() - NAMED_MAX));
     }
-    if question::ask_yes_no(park.settings, &tr!("Grant this credit?")) != Some(true) {
+    if question::ask_to_proceed(park.settings, &tr!("Grant this credit?")) != Some(true) {
         name_command();
         return Ok(());
     }

@@ -52,7 +52,7 @@ fn ask_and_sign(settings: &Settings) -> Result<(), Failure> {
     };
 
     let gate = Gate::with_key(&park, &registry, Consent::default(), key)
-        .with_question(tr!("Sign these prices?"));
+        .with_step(tr!("Sign these prices?"));
     let done = tr!("The prices are recorded.");
     while let Some(lines) = ask(month, office, settings) {
         let plan = last_bill::plan(&lines, &status, office);

@@ -172,7 +172,7 @@ fn is_sheet(word: &str) -> bool {
 
 fn confirm(settings: &Settings) -> Result<(), Failure> {
     let asked = tr!("Is this right for every file with this header row?");
-    if question::ask_yes_no(settings, &asked) != Some(true) {
+    if question::ask_to_proceed(settings, &asked) != Some(true) {
         let next = tr!("correct the file, or describe it with --as");
         return Err(Failure::usage(tr!("the file was not used"), next));
     }

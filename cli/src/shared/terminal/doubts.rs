@@ -8,7 +8,7 @@ use wattle_words::text::printable;
 
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
-use crate::shared::terminal::failure::stops::{coded_text, flag};
+use crate::shared::terminal::failure::stops::coded_text;
 use crate::shared::terminal::question;
 
 /// The option `--yes`.
@@ -36,12 +36,6 @@ impl Yes {
     /// Whether it names no code, and so also accepts the risks that have none.
     pub(crate) fn is_bare(self) -> bool {
         self.yes == Some(None)
-    }
-
-    /// The option as it was typed.
-    pub(crate) fn word(self) -> Option<String> {
-        self.yes
-            .map(|codes| codes.map_or_else(|| "--yes".to_owned(), flag))
     }
 
     fn confirmed(self) -> Confirmed {

@@ -23,6 +23,11 @@ pub(crate) fn ask_to_proceed(settings: &Settings, question: &str) -> Option<bool
     })
 }
 
+/// Whether the answer to a question for a value declines to give one.
+pub(crate) fn is_no(typed: &str) -> bool {
+    matches!(typed, "n" | "N" | "no" | "否")
+}
+
 /// The line that the user types, if there is a terminal.
 pub(crate) fn answer(settings: &Settings, question: &str) -> Option<String> {
     if !is_possible(settings) {

@@ -4,6 +4,7 @@ mod invitation;
 
 use serde::Serialize;
 use tr::tr;
+use wattle_client::keyfile;
 use wattle_client::roster::Roster;
 use wattle_formats::hash::Hash;
 use wattle_words::terminal::paragraph;
@@ -11,7 +12,7 @@ use wattle_words::text::one_line;
 
 use super::status;
 use crate::shared::client::addresses;
-use crate::shared::client::park::Park;
+use crate::shared::client::park::{Park, TENANT_KEY};
 use crate::shared::client::trust::GENESIS_FILE;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
@@ -26,12 +27,35 @@ struct LoginSummary<'a> {
     urls: &'a [String],
 }
 
+#[derive(Debug, Default, clap::Args)]
+pub(crate) struct LoginArgs {
+    /// An invitation's link, or node addresses that are tried in order
+    #[arg(value_name = "URL", required = true)]
+    pub(crate) addresses: Vec<String>,
+    /// Protect the new key with a passphrase [default: with --passphrase-file, or if the old key
+    /// has one]
+    #[arg(long)]
+    pub(crate) encrypt: bool,
+    /// Store the new key unencrypted in any case
+    #[arg(long, conflicts_with = "encrypt")]
+    pub(crate) no_passphrase: bool,
+}
+
+impl LoginArgs {
+    /// An invited key has a phone's limits, and a phone keeps it without a passphrase too.
+    fn is_encrypted(&self, settings: &Settings) -> Result<bool, Failure> {
+        let was_encrypted = keyfile::is_encrypted(&settings.key_path(TENANT_KEY)?);
+        let is_wanted = self.encrypt || settings.passphrase_file.is_some();
+        Ok(!self.no_passphrase && (is_wanted || was_encrypted.unwrap_or(false)))
+    }
+}
+
 pub(crate) fn run(
-    typed: &[String],
-    no_passphrase: bool,
+    args: &LoginArgs,
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
+    let typed = &args.addresses;
     let link = typed
         .iter()
         .find_map(|text| Link::parse(text))
@@ -76,7 +100,7 @@ pub(crate) fn run(
         urls.join(", ")
     );
     let next = match (&link, status::key_file(settings)?) {
-        (Some(link), _) => link.accept(no_passphrase, &park)?,
+        (Some(link), _) => link.accept(!args.is_encrypted(settings)?, &park)?,
         (None, Some(_)) => tr!("next: wattle status"),
         (None, None) => {
             tr!("next: ask the park office for an invitation, and run: wattle login LINK")

@@ -12,9 +12,14 @@ pub mod utility_bill;
 pub use checked::CheckedForm;
 
 use crate::plan::Doubt;
+use crate::plan::correction::Correction;
+use crate::plan::note::NoteRequest;
+use crate::plan::payment::PaymentRequest;
+use crate::plan::utility_bill::UtilityBillRequest;
 use tr::tr;
 use wattle_formats::event::Action;
 use wattle_formats::rejection::Rejection;
+use wattle_market::interval::LocalMonth;
 use wattle_market::units::Money;
 use wattle_words::amount::{kw, kwh};
 use wattle_words::language::translated;
@@ -77,6 +82,19 @@ pub enum InputKind {
     Choice(Vec<(String, String)>),
 }
 
+/// Work that needs the office's own keys, and that is calculated again where they are.
+#[derive(Debug, Clone)]
+pub enum TerminalWork {
+    /// A corrected input, with its reason.
+    Correction(Box<Correction>, String),
+    /// A payout.
+    Payout(PaymentRequest),
+    /// A note for a closed month.
+    Note(LocalMonth, NoteRequest),
+    /// A utility bill that changes a closed month.
+    UtilityBill(Box<UtilityBillRequest>),
+}
+
 /// What would be signed.
 #[derive(Debug, Default)]
 pub struct Review {
@@ -88,8 +106,8 @@ pub struct Review {
     pub notes: Vec<String>,
     /// The actions, in order.
     pub actions: Vec<Action>,
-    /// The arguments of the `wattle` command that does the work, if there are no actions.
-    pub command: Vec<String>,
+    /// What a terminal does instead of signing actions.
+    pub terminal_work: Option<TerminalWork>,
     /// Whether the last action only puts the form on the waiting list.
     pub is_waiting: bool,
 }

@@ -12,7 +12,7 @@ pub const GATEWAY_CONFIG: &str = "/var/lib/wattle-gateway/gateway.toml";
 pub const GATEWAY_OFFER: &str = "/var/lib/wattle-meters/adopt.json";
 
 /// A meter that a gateway reads. The file is a JSON array of these, and holds no secret.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GatewayMeter {
     /// The ID under which the gateway reports it.
     pub meter: MeterId,
@@ -31,6 +31,12 @@ pub struct GatewayMeter {
     /// always has one, which can be 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ratio: Option<u32>,
+    /// The device's address as the installer typed it, followed by any `--profile`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
+    /// The registers that the device has stored at the starts of the latest months.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stored: Vec<(Timestamp, WattHours)>,
 }
 
 impl GatewayMeter {
@@ -50,6 +56,8 @@ impl GatewayMeter {
             read_ms,
             is_replaced: false,
             ratio: None,
+            address: None,
+            stored: Vec::new(),
         }
     }
 }

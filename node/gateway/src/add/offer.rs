@@ -11,9 +11,11 @@ use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_client::api::{GATEWAY_OFFER, GatewayMeter};
 use wattle_client::{durable, keyfile};
-use wattle_devices::{Direction, Snapshot};
+use wattle_devices::{Device, Direction, Snapshot};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{MeterId, MeterKind};
+use wattle_market::interval::Timestamp;
+use wattle_market::units::WattHours;
 
 use super::{AddArgs, Mapping};
 use crate::clock::ParkClock;
@@ -73,6 +75,7 @@ impl Offer {
         &mut self,
         mapping: Mapping,
         snapshot: &Snapshot,
+        stored: &[StoredRegister],
         args: &AddArgs,
         config: &Config,
     ) -> anyhow::Result<GatewayMeter> {
@@ -81,7 +84,7 @@ impl Offer {
             let kept = self.states.get(&id);
             kept.is_some_and(|kept| kept.key == key && kept.registration.is_some())
         };
-        let earlier = self.entry(id).map(|own| own.meter);
+        let earlier = self.entry(id).map(|own| own.meter.clone());
         let awaited = earlier.filter(|meter| meter.is_replaced && !is_adopted(meter.key));
         let key = key(id, mapping.is_replaced || args.new_key, config)?;
 
@@ -90,7 +93,7 @@ impl Offer {
         let now = ParkClock::new(config.clock, config.clock_tolerance_s).now();
         let kept = self.states.get(&id).filter(|kept| kept.key == key);
         // The readings since then are queued, and would be lost behind a later start.
-        let (total, read_ms) = match (awaited.filter(|meter| meter.key == key), kept) {
+        let (total, read_ms) = match (awaited.as_ref().filter(|meter| meter.key == key), kept) {
             (Some(meter), _) => (meter.register, meter.read_ms),
             (None, Some(kept)) => kept.offered_register(register, now),
             (None, None) => (register.energy, now),
@@ -103,11 +106,23 @@ impl Offer {
             mapping.kind == MeterKind::Generation && mapping.register != Direction::Generation;
         meter.ratio = stated.and_then(|ratio| u32::try_from(ratio).ok());
         meter.ratio = meter.ratio.or(is_plants_meter.then_some(1));
+        let profile = args
+            .profile
+            .as_ref()
+            .map(|name| format!(" --profile {name}"));
+        meter.address = Some(args.address.clone() + &profile.unwrap_or_default());
+        let own = stored
+            .iter()
+            .filter(|own| own.direction == mapping.register);
+        meter.stored = own.map(|own| (own.at, own.register)).collect();
 
         let serial = Some(&snapshot.identity.serial[..]).filter(|serial| !serial.is_empty());
         let serial = serial.unwrap_or(self.serial(id)).to_owned();
         self.listed.retain(|own| own.meter.meter != id);
-        self.listed.push(Offered { meter, serial });
+        self.listed.push(Offered {
+            meter: meter.clone(),
+            serial,
+        });
         Ok(meter)
     }
 
@@ -119,6 +134,42 @@ impl Offer {
         written.with_context(|| tr!("cannot write {}", file.display()))?;
         Ok(file)
     }
+}
+
+/// A register from a device's own memory.
+pub(super) struct StoredRegister {
+    direction: Direction,
+    at: Timestamp,
+    register: WattHours,
+}
+
+/// What a device has stored at the start of this month and of the last, at which a new park's
+/// billing begins. The office is asked for whatever cannot be read.
+pub(super) async fn stored_registers(
+    device: &mut Device,
+    snapshot: &Snapshot,
+    config: &Config,
+) -> Vec<StoredRegister> {
+    let now = ParkClock::new(config.clock, config.clock_tolerance_s).now();
+    let [_, this_month] = device.billing_times((now.0 / 1_000) as i64);
+    let [_, last_month] = device.billing_times(this_month - 1);
+
+    let mut all = Vec::new();
+    for direction in [Direction::Import, Direction::Export] {
+        for at in [last_month, this_month] {
+            if snapshot.register(direction).is_some()
+                && let Ok(Some(register)) = device.stored_total(direction, at).await
+            {
+                let at = Timestamp(at as u64 * 1_000);
+                all.push(StoredRegister {
+                    direction,
+                    at,
+                    register,
+                });
+            }
+        }
+    }
+    all
 }
 
 /// A meter's key, which is created if there is none or a new one is needed.

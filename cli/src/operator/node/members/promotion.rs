@@ -21,7 +21,7 @@ use crate::shared::terminal::question;
 const SEAL_WAIT_MAX: Duration = Duration::from_secs(600);
 
 /// Makes a promotion if the user agrees to it, and prints the step that remains.
-pub(super) fn offer(settings: &Settings) -> Result<(), Failure> {
+pub(crate) fn offer(settings: &Settings) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let desktop = setup::desktop_node(settings)?;
     next_step::await_connections(&park.client);
@@ -59,7 +59,8 @@ fn is_agreed(nodes: &[NodeId], is_desktop_leaving: bool, settings: &Settings) ->
         );
         inform!("{text}");
     }
-    question::ask_yes_no(settings, &tr!("Are they always on, and shall they vote?")) == Some(true)
+    question::ask_to_proceed(settings, &tr!("Are they always on, and shall they vote?"))
+        == Some(true)
 }
 
 fn promote(nodes: &[NodeId], is_desktop_leaving: bool, park: &Park<'_>) -> Result<(), Failure> {

@@ -89,6 +89,9 @@ pub(super) struct ParkAnswers {
     pub(super) feed_in: Option<Price>,
     /// A practice park has none, and starts yesterday.
     pub(super) first_month: Option<FirstMonth>,
+    /// Without it, the first billing sheet decides.
+    #[serde(default)]
+    pub(super) reading_day: Option<u8>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -236,11 +239,16 @@ impl ParkAnswers {
             Some(known) => Some(known),
             None => Some(ask_first_month(settings).ok_or_else(|| missing("--start"))?),
         };
+        let reading_day = args.reading_day.or_else(|| match saved {
+            None if !is_practice => ask_reading_day(settings),
+            saved => saved?.reading_day,
+        });
         Ok(ParkAnswers {
             name,
             province: province.name.clone(),
             feed_in,
             first_month,
+            reading_day,
         })
     }
 
@@ -253,6 +261,7 @@ impl ParkAnswers {
             province: args.province.map(|it| it.name.clone()).unwrap_or_default(),
             feed_in: args.feed_in,
             first_month: args.start.or(Some(FirstMonth::ThisMonth)),
+            reading_day: args.reading_day,
         }
     }
 
@@ -262,6 +271,9 @@ impl ParkAnswers {
             || args.province.is_some_and(|it| it.name != self.province)
             || args.feed_in.is_some_and(|it| Some(it) != self.feed_in)
             || args.start.is_some_and(|it| Some(it) != self.first_month)
+            || args
+                .reading_day
+                .is_some_and(|day| Some(day) != self.reading_day)
             || args.practice && !self.is_practice()
     }
 
@@ -322,6 +334,17 @@ fn ask_first_month(settings: &Settings) -> Option<FirstMonth> {
         choices[1].0
     );
     question::until_valid(settings, &prompt, |it| question::numbered(it, &choices))
+}
+
+fn ask_reading_day(settings: &Settings) -> Option<u8> {
+    let prompt = tr!("On which day of the month are the meters read (Enter for its end)?");
+    let parse = |typed: &str| match amount::plain(typed).trim_end_matches(['日', '号']).parse() {
+        Ok(day @ 1..=28) => Ok(Some(day)),
+        Ok(29..=31) => Ok(Some(1)),
+        _ if typed.is_empty() => Ok(None),
+        _ => Err(tr!("Type a number from 1 to {}.", 31)),
+    };
+    question::until_valid(settings, &prompt, parse).flatten()
 }
 
 impl Address {

@@ -27,6 +27,12 @@ pub(crate) struct SetupArgs {
     #[arg(long, value_enum, value_name = "MONTH")]
     pub(crate) start: Option<FirstMonth>,
 
+    /// The day of the month on which the meters are read; 1 means calendar months [default in a
+    /// script: that of the first billing sheet]
+    #[arg(long, value_name = "DAY", value_parser = clap::value_parser!(u8).range(1..=28),
+        conflicts_with = "practice")]
+    pub(crate) reading_day: Option<u8>,
+
     /// Whether phones and other computers may connect; this can be changed later [default in a
     /// script: no]
     #[arg(long, value_enum, value_name = "ANSWER")]

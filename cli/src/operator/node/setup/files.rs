@@ -7,11 +7,11 @@ use std::path::Path;
 use tr::tr;
 use wattle_client::api::NodeAddress;
 use wattle_client::roster;
-use wattle_defaults::park::UTC_OFFSET_MINUTES;
+use wattle_defaults::province::Province;
 use wattle_formats::hex;
 use wattle_words::{display_name, shown};
 
-use super::Setup;
+use super::{Setup, Step};
 use crate::operator::node::args::NodeInitArgs;
 use crate::operator::node::init::RECORD_FILE;
 use crate::operator::node::join::directory;
@@ -52,25 +52,17 @@ impl Setup<'_> {
 
     fn init_park(&self, staging: &Path) -> Result<(), Failure> {
         let park = &self.progress.park;
-        let first = park.first_interval();
-        let first = wattle_reports::checks::billing::time_argument(first, UTC_OFFSET_MINUTES);
-
-        let mut words = vec![
-            format!("--node={}", self.node.join(RECORD_FILE).display()),
-            format!("--display-name={}", park.name),
-            format!("--province={}", park.province),
-            format!("--first-interval={first}"),
-            "--move-in".to_owned(),
-        ];
-        words.extend(signed_name(&park.name).map(|it| format!("--name={it}")));
-        words.extend(
-            park.feed_in
-                .map(|it| format!("--feed-in={}", shown::price(it))),
-        );
-        words.extend(park.is_practice().then(|| "--no-passphrase".to_owned()));
-
+        let step = Step::Found {
+            node: self.node.join(RECORD_FILE),
+            signed_name: signed_name(&park.name),
+            display_name: park.name.clone(),
+            province: Province::named(&park.province).ok(),
+            first: park.first_interval(),
+            feed_in: park.feed_in,
+            is_practice: park.is_practice(),
+        };
         let settings = self.settings().in_directory(staging);
-        self.quietly("park init", &words, &settings).map(drop)
+        self.take_with(step, &settings).map(drop)
     }
 
     /// A node that has lost its keys must be restored, and not made again.

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 use tr::tr;
-use wattle_client::api::{BrowserKeys, ComparedMonth, FaultCode, Invitation};
+use wattle_client::api::{ComparedMonth, FaultCode, Invitation};
 use wattle_client::clock::wall_ms;
 use wattle_client::{Client, system};
 use wattle_formats::keys::PublicKey;
@@ -14,11 +14,14 @@ use wattle_market::interval::Timestamp;
 use wattle_reports::checks::fault;
 use wattle_words::moment::minute_text;
 
-use super::Setup;
 use super::process::{self, Node};
 use super::summary::TenantInvitation;
+use super::{Setup, Step};
+use crate::operator::node::args::ConfirmTimeArgs;
+use crate::operator::node::time;
 use crate::shared::changes::review::{self, derived};
 use crate::shared::client::accounts;
+use crate::shared::machines::authority::expiring;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::{messages, question};
@@ -75,7 +78,7 @@ impl Setup<'_> {
     pub(super) fn invitation(&mut self, client: &Client) -> Result<Option<String>, Failure> {
         let url = self.address.url();
         if let Some((key, _)) = self.progress.browser.as_ref().filter(|it| it.1 == url) {
-            let active: BrowserKeys = self.json("browser-key list", &[])?;
+            let active = client.browser_keys()?;
             if active.keys.iter().any(|it| it.key == *key) {
                 return Ok(None);
             }
@@ -84,7 +87,8 @@ impl Setup<'_> {
             return Ok(Some(open.url));
         }
 
-        let invitation: Invitation = self.json("invite --office", &[])?;
+        messages::suppressed(|| expiring::renew(&self.settings()));
+        let invitation = client.invite(None, None)?;
         self.progress.invitation = Some((invitation.id, url));
         self.save().map(|()| Some(invitation.url))
     }
@@ -148,7 +152,7 @@ impl Setup<'_> {
             if code.is_empty() {
                 return Ok(None);
             }
-            let grant = self.json::<Grant>("invite --office", &[format!("--code={code}")]);
+            let grant = self.result_of::<Grant>(Step::ConfirmBrowser(code.to_owned()));
             grant.map(Some).map_err(|failure| match failure {
                 Failure::Described(told) => told.chain.join(": "),
                 Failure::BrokenPipe | Failure::Explained(_) => String::new(),
@@ -199,14 +203,15 @@ impl Setup<'_> {
 
     /// Asks only about new items, because the user expects the one that was just sent.
     fn sign(&self, entries: &BTreeSet<u64>) -> Result<(), Failure> {
-        let only = entries.iter().map(|it| format!("--only={it}"));
-        let words = Vec::from_iter(["sign".to_owned()].into_iter().chain(only));
-
         inform!("");
         system::discard_typed_input();
         let settings = self.settings();
         let mut output = Output::new(false, io::stderr());
-        let signed = (self.runner)(&words, &settings, &mut output);
+        let signed = (self.runner)(
+            Step::Sign(entries.iter().copied().collect()),
+            &settings,
+            &mut output,
+        );
         derived::after_command(&settings);
         signed.and(self.return_files())
     }
@@ -236,8 +241,12 @@ impl Setup<'_> {
             );
             return Ok(());
         }
-        self.quietly("node confirm-time", &[now()], &self.settings())
-            .map(drop)
+        let args = ConfirmTimeArgs {
+            time: now(),
+            hold_month_close: false,
+        };
+        let output = &mut Output::new(true, io::sink());
+        messages::suppressed(|| time::run(&args, &self.settings(), output))
     }
 }
 

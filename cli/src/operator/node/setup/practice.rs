@@ -6,7 +6,7 @@ use wattle_formats::genesis::GenesisBody;
 use wattle_market::interval::DeliveryInterval;
 use wattle_words::moment::plain_text;
 
-use super::Setup;
+use super::{Setup, Step};
 use crate::shared::files::folder;
 use crate::shared::terminal::failure::Failure;
 
@@ -30,14 +30,8 @@ impl Setup<'_> {
         folder::replace(&list, TENANTS.as_bytes())?;
         folder::replace(&self.office.join(READINGS_FILE), readings(park).as_bytes())?;
 
-        let file = [list.display().to_string()];
-        self.quietly(
-            "registrar import --yes --no-passphrase",
-            &file,
-            &self.settings(),
-        )?;
-        self.quietly("treasurer credit --all --yes", &[], &self.settings())
-            .map(drop)
+        self.take(Step::Import(list))?;
+        self.take(Step::GrantCredit)
     }
 }
 

@@ -9,6 +9,7 @@ use wattle_client::api::Invitation;
 use wattle_client::system;
 use wattle_formats::registration::Role;
 
+use super::Step;
 use super::backup_choice::is_inside;
 use super::mirror::{self, LOCKED_KEYS};
 use super::{Setup, office};
@@ -113,8 +114,7 @@ impl Setup<'_> {
 
         self.question_backup_disk(file)?;
 
-        let new = [format!("--new={}", file.display())];
-        self.quietly("recovery key --no-passphrase", &new, &self.settings())?;
+        self.take(Step::AddRecoveryKey(file.to_owned()))?;
         let _ = system::copy_owner(&self.office, file);
         let text = tr!(
             "Lock {} away from this computer and its backup. Whoever has it controls the park.",
@@ -172,13 +172,12 @@ impl Setup<'_> {
         }
 
         // Nothing was stolen, so the keys that others may hold stay valid.
-        let mut words = vec![format!("--with={}", recovery_key.display())];
-        for key in messages::suppressed(|| park.client.keys())?.keys {
-            if matches!(key.role, Role::Meter(_) | Role::Tenant(_) | Role::Regulator) {
-                words.push(format!("--keep={}", key.key));
-            }
-        }
-        let replaced: Replaced = self.json("recovery replace computer --yes", &words)?;
+        let mut keys = messages::suppressed(|| park.client.keys())?.keys;
+        keys.retain(|key| matches!(key.role, Role::Meter(_) | Role::Tenant(_) | Role::Regulator));
+        let replaced: Replaced = self.result_of(Step::ReplaceKeys {
+            recovery_key: recovery_key.to_owned(),
+            kept: keys.iter().map(|key| key.key).collect(),
+        })?;
         // Those links may have an interim address.
         self.uninvited
             .extend(replaced.invitations.iter().filter_map(|it| it.participant));

@@ -24,6 +24,7 @@ use wattle_formats::registration::NodeId;
 use wattle_reports::checks::membership::list;
 use wattle_words::shown;
 
+use super::Step;
 use super::answers::{NODE_FOLDER, Progress};
 use super::args::SetupArgs;
 use super::backup::Folder;
@@ -407,9 +408,9 @@ impl Setup<'_> {
         let status = || messages::suppressed(|| Ok::<_, Failure>(Park::open(&settings)?.status));
 
         if status()?.recovery.pending {
-            let finish = self.quietly("recovery finish --with-browsers", &[], &settings);
+            let finish = self.take(Step::FinishRestore);
             let next = tr!("to see the details, run: wattle recovery finish");
-            office::report(finish.map(drop).map_err(|it| it.with_next(next)));
+            office::report(finish.map_err(|it| it.with_next(next)));
         }
 
         let recovery = status()?.recovery;

@@ -13,6 +13,9 @@ use crate::shared::files::secret;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 
+/// Starts the name of a key file that is handed to its tenant.
+pub(super) const TENANT_PREFIX: &str = "tenant-";
+
 pub(super) struct Keys<'a> {
     settings: &'a Settings,
     new: Vec<(PathBuf, Zeroizing<[u8; 32]>)>,
@@ -60,16 +63,38 @@ impl<'a> Keys<'a> {
         if self.new.is_empty() {
             return Ok(Vec::new());
         }
-        let is_plain =
-            no_passphrase || !keyfile::is_encrypted(&self.settings.key_path(REGISTRAR_KEY)?)?;
-        let passphrase = secret::new_passphrase(self.settings, is_plain)?;
-        for (path, seed) in &self.new {
+        // Keys that stay with the office share the registrar's passphrase, and a tenant's does not.
+        let registrar = self.settings.key_path(REGISTRAR_KEY)?;
+        let is_plain = no_passphrase || !keyfile::is_encrypted(&registrar)?;
+        let has_tenants = self
+            .places
+            .keys()
+            .any(|name| name.starts_with(TENANT_PREFIX));
+        let own = (!is_plain)
+            .then(|| secret::of_key(self.settings, &registrar))
+            .transpose()?
+            .flatten();
+        let passphrase = secret::new_passphrase(self.settings, is_plain || !has_tenants)?;
+        for (name, place) in &self.places {
+            let (path, seed) = &self.new[*place];
+            let passphrase = if name.starts_with(TENANT_PREFIX) {
+                &passphrase
+            } else {
+                &own
+            };
             keyfile::write(path, seed, passphrase.as_ref().map(|text| text.as_str()))?;
             secret::warn_if_exposed(path);
         }
+
         let directory = self.settings.data_dir()?.display();
         let count = self.new.len();
-        let advice = if passphrase.is_some() && self.settings.passphrase_file.is_some() {
+        let advice = if !has_tenants {
+            tr!(
+                "Generated {0} key files in {1}. They stay with the office.",
+                count,
+                directory
+            )
+        } else if passphrase.is_some() && self.settings.passphrase_file.is_some() {
             tr!(
                 "Generated {0} key files in {1}. They have the registrar's passphrase, so back \
                  them up and keep them. Have each tenant run wattle key new, then register the \

@@ -35,6 +35,8 @@ pub(crate) struct Gate<'a> {
     /// The keys that read and sign the values of single meters.
     meter_keys: BTreeMap<MeterId, SigningKey>,
     question: Option<String>,
+    /// Whether Enter agrees to that question.
+    is_step: bool,
     /// One for each action, if a rejection of one does not hold up the others.
     labels: Option<Vec<String>>,
     is_follow_up: bool,
@@ -78,6 +80,7 @@ impl<'a> Gate<'a> {
             key: key.into(),
             meter_keys: BTreeMap::new(),
             question: None,
+            is_step: false,
             labels: None,
             is_follow_up: false,
         }
@@ -100,6 +103,14 @@ impl<'a> Gate<'a> {
     pub(crate) fn with_question(self, question: String) -> Gate<'a> {
         let question = Some(question);
         Gate { question, ..self }
+    }
+
+    /// The same for a step that a park must take, so that Enter agrees. A doubt asks for itself.
+    pub(crate) fn with_step(self, question: String) -> Gate<'a> {
+        Gate {
+            is_step: true,
+            ..self.with_question(question)
+        }
     }
 
     /// For the independent items of a file, which are signed even if others are rejected. The
@@ -243,9 +254,15 @@ impl<'a> Gate<'a> {
     fn agree(&self, effect: &Effect) -> Result<(), Failure> {
         let default = || (!effect.bills.is_empty()).then(|| tr!("Sign this change?"));
         let question = self.question.clone().or_else(default);
-        let ask = |question: String| question::ask_yes_no(self.park.settings, &question);
-        match question.filter(|_| self.can_ask()).and_then(ask) {
-            Some(false) => Err(Failure::usage(
+        let ask = |question: String| {
+            if self.is_step {
+                question::ask_to_proceed(self.park.settings, &question)
+            } else {
+                question::ask_yes_no(self.park.settings, &question)
+            }
+        };
+        match question.filter(|_| self.can_ask()).map(ask) {
+            Some(None | Some(false)) => Err(Failure::usage(
                 tr!("nothing was signed"),
                 tr!("run the command again when you are ready"),
             )),

@@ -17,7 +17,7 @@ use wattle_formats::hex;
 use wattle_formats::registration::NodeId;
 use wattle_words::text::printable;
 
-use super::server::{POLL, Server, State};
+use super::server::{Listening, POLL, Server, State};
 use super::session::{LIFETIME_MS, Session};
 use super::{Answer, Application, Token};
 use crate::shared::client::addresses;
@@ -63,6 +63,8 @@ pub(crate) struct Delivery {
 /// A session whose machines are all confirmed.
 pub(crate) struct Office<'a> {
     server: Server,
+    /// Frees the port and the session for the next command, when it is dropped.
+    _listening: Listening,
     settings: &'a Settings,
     pub(crate) applications: Vec<Application>,
     /// Whether an earlier run may have handed out files.
@@ -73,7 +75,7 @@ impl<'a> Office<'a> {
     /// Prints the tokens, and returns when a confirmed machine has used each.
     pub(crate) fn gather(vacancies: Vacancies, settings: &'a Settings) -> Result<Self, Failure> {
         let flags = vacancies.join_flags.clone();
-        let server = open(vacancies, settings)?;
+        let (server, listening) = open(vacancies, settings)?;
         let mut announced = BTreeSet::new();
         let mut mistakes = 0;
         loop {
@@ -85,6 +87,7 @@ impl<'a> Office<'a> {
                 drop(state);
                 return Ok(Office {
                     server,
+                    _listening: listening,
                     settings,
                     applications,
                     was_delivered,
@@ -297,6 +300,13 @@ impl<'a> Office<'a> {
     }
 }
 
+/// Whether an interrupted command has handed out files, and must be repeated to finish.
+pub(crate) fn is_unfinished(file: &str, settings: &Settings) -> bool {
+    let path = settings.data_dir().map(|directory| directory.join(file));
+    let saved = path.and_then(|path| folder::read_json::<Session>(&path));
+    saved.is_ok_and(|saved| saved.is_some_and(|session| session.has_delivered))
+}
+
 /// Whether the answer is that node's, and its ledger lists it.
 pub(crate) fn is_member(status: &Status, node: NodeId) -> bool {
     status.node == node
@@ -308,7 +318,7 @@ pub(crate) fn is_member(status: &Status, node: NodeId) -> bool {
 }
 
 /// Starts or resumes the session.
-fn open(vacancies: Vacancies, settings: &Settings) -> Result<Server, Failure> {
+fn open(vacancies: Vacancies, settings: &Settings) -> Result<(Server, Listening), Failure> {
     let data_dir = settings.data_dir()?;
     let Vacancies {
         file,
@@ -332,11 +342,19 @@ fn open(vacancies: Vacancies, settings: &Settings) -> Result<Server, Failure> {
             next(),
         )
     };
-    let listener = TcpListener::bind(listen).map_err(failed)?;
     folder::create(data_dir)?;
     let path = data_dir.join(file);
-    let listen = listener.local_addr().map_err(failed)?;
     let saved: Option<Session> = folder::read_json(&path)?;
+    if saved.as_ref().is_some_and(Session::is_served) {
+        return Err(Failure::new(
+            Exit::Failure,
+            tr!("another command on this computer is still waiting for a machine"),
+            tr!("finish that one first, or stop it with Ctrl-C"),
+        ));
+    }
+
+    let listener = TcpListener::bind(listen).map_err(failed)?;
+    let listen = listener.local_addr().map_err(failed)?;
     if saved.is_some() {
         inform!(
             "{}",

@@ -3,9 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::net::{IpAddr, TcpListener};
+use std::net::{IpAddr, SocketAddr, TcpListener, TcpStream};
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread::JoinHandle;
 use std::time::Duration;
 
 use tr::tr;
@@ -75,13 +77,34 @@ impl State {
     }
 }
 
+/// Stops accepting machines when it is dropped, so that the port can serve another session.
+pub(super) struct Listening {
+    address: SocketAddr,
+    is_closed: Arc<AtomicBool>,
+    thread: Option<JoinHandle<()>>,
+}
+
+impl Drop for Listening {
+    fn drop(&mut self) {
+        self.is_closed.store(true, Ordering::Release);
+        // A connection wakes the thread.
+        if TcpStream::connect_timeout(&self.address, POLL).is_ok() {
+            let _ = self.thread.take().map(JoinHandle::join);
+        }
+    }
+}
+
 impl Server {
-    pub(super) fn start(listener: TcpListener, state: State) -> io::Result<Server> {
+    pub(super) fn start(listener: TcpListener, state: State) -> io::Result<(Server, Listening)> {
         let config = state.session.identity.server()?;
+        let address = listener.local_addr()?;
         let server = Server(Arc::new(Mutex::new(state)));
         let shared = server.clone();
-        std::thread::spawn(move || {
-            for socket in listener.incoming().flatten() {
+        let is_closed = Arc::new(AtomicBool::new(false));
+        let must_stop = Arc::clone(&is_closed);
+        let thread = std::thread::spawn(move || {
+            let sockets = listener.incoming().flatten();
+            for socket in sockets.take_while(|_| !must_stop.load(Ordering::Acquire)) {
                 let server = shared.clone();
                 let config = config.clone();
                 if Arc::strong_count(&server.0) < CONNECTIONS_MAX {
@@ -89,7 +112,12 @@ impl Server {
                 }
             }
         });
-        Ok(server)
+        let listening = Listening {
+            address,
+            is_closed,
+            thread: Some(thread),
+        };
+        Ok((server, listening))
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, State> {

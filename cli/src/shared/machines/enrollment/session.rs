@@ -9,7 +9,7 @@ use wattle_formats::hex;
 
 use super::channel::Identity;
 use super::token::SECRET_DIGITS;
-use super::{Answer, Application, Token};
+use super::{Answer, Application, Channel, Token};
 
 /// How long an unused token is valid.
 pub(super) const LIFETIME_MS: u64 = 30 * 60_000;
@@ -45,6 +45,20 @@ impl Session {
             void: Vec::new(),
             first_entry,
             has_delivered: false,
+        })
+    }
+
+    /// Whether a running command answers with this session's certificate.
+    pub(super) fn is_served(&self) -> bool {
+        let mut slots = self.slots.iter();
+        slots.next().is_some_and(|slot| {
+            let office = self.listen.to_string();
+            let token = Token {
+                office,
+                ..slot.token.clone()
+            };
+            let is_own = wattle_client::roster::is_own_address(self.listen.ip());
+            is_own && Channel::connect(&token).is_ok()
         })
     }
 

@@ -7,6 +7,7 @@ use wattle_formats::record::{RECORD_BYTES_MAX, Record};
 use wattle_formats::rejection::Rejection;
 use wattle_reports::payment;
 
+use super::TerminalWork;
 use super::{Form, InputKind, Review, rejected, task};
 use crate::plan::{DoubtCode, Plan, Refusal};
 use crate::review::{self, Reviewed};
@@ -40,9 +41,9 @@ pub(super) struct LaterPart {
 /// What a form's values ask for.
 pub(super) struct Submission {
     pub(super) plan: Plan,
-    /// The arguments of the `wattle` command that signs the plan, unless a page can sign it.
-    pub(super) command: Vec<String>,
-    /// Whether the plan does all that `command` would, so that a browser may sign it instead.
+    /// What signs the plan, unless a page can sign it.
+    pub(super) terminal_work: Option<TerminalWork>,
+    /// Whether the plan does all that a terminal would, so that a browser may sign it instead.
     pub(super) is_whole: bool,
     /// Whether the inputs were prefilled with recorded values, which empty ones keep.
     pub(super) is_edit: bool,
@@ -53,7 +54,7 @@ impl From<Plan> for Submission {
     fn from(plan: Plan) -> Submission {
         Submission {
             plan,
-            command: Vec::new(),
+            terminal_work: None,
             is_whole: false,
             is_edit: false,
             later: None,
@@ -129,7 +130,8 @@ impl CheckedForm {
             && self.is_whole
             && reviewed.actions().iter().all(permits)
         {
-            (review.actions, review.command) = (reviewed.actions().to_vec(), Vec::new());
+            review.actions = reviewed.actions().to_vec();
+            review.terminal_work = None;
         }
         let deferred = self
             .defer_later_part(permits)
@@ -186,7 +188,7 @@ impl CheckedForm {
     ) -> Result<Review, String> {
         let Submission {
             plan,
-            command,
+            terminal_work,
             is_whole,
             later,
             ..
@@ -197,7 +199,7 @@ impl CheckedForm {
             refusal.page_text()
         })?;
 
-        if !command.is_empty() {
+        if terminal_work.is_some() {
             self.is_whole = is_whole && reviewed.is_tried() && reviewed.obstacle().is_none();
             reviewed.postpone_obstacle(|it| refusal_text(&it));
         } else if let Some(obstacle) = reviewed.obstacle() {
@@ -215,12 +217,12 @@ impl CheckedForm {
             facts: reviewed.preview().to_vec(),
             doubts: reviewed.doubts().to_vec(),
             notes: reviewed.notes().to_vec(),
-            actions: if command.is_empty() {
+            actions: if terminal_work.is_none() {
                 reviewed.actions().to_vec()
             } else {
                 Vec::new()
             },
-            command,
+            terminal_work,
             is_waiting: false,
         };
         self.reviewed = Some(reviewed);
@@ -241,7 +243,7 @@ pub(super) fn defer(
         .iter()
         .take_while(|it| permits(it) && !is_opening_balance(it))
         .count();
-    if allowed == review.actions.len() && review.command.is_empty() {
+    if allowed == review.actions.len() && review.terminal_work.is_none() {
         return None;
     }
 

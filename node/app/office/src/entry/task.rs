@@ -22,6 +22,7 @@ use wattle_formats::registration::{MeterId, ParticipantId, Point, Role, TariffId
 use wattle_market::interval::DeliveryInterval;
 use wattle_words::moment;
 
+use super::TerminalWork;
 use super::checked::Submission;
 use super::{CheckedForm, Form, Input, InputKind, tariff, text};
 use crate::checklist::Month;
@@ -297,14 +298,11 @@ impl<'a> Task<'a> {
         Ok(plan.into())
     }
 
-    /// A correction. `preview` describes it, and `flags` state it for the command that signs it if
-    /// the browser may not.
+    /// A correction. `preview` describes it.
     fn correction(
         &self,
         mut preview: Plan,
         correction: Correction,
-        what: &str,
-        flags: &[(&str, String)],
         reason: String,
     ) -> Result<Submission, String> {
         let calculated = self.records.correction(&correction, &reason);
@@ -323,26 +321,20 @@ impl<'a> Task<'a> {
         };
         preview.append(plan.map_err(refusal_message)?);
         preview.show(tr!("Reason"), &reason);
-        let flags = [flags, &[("reason", reason)]].concat();
         Ok(Submission {
             is_whole: is_calculated && !preview.actions.is_empty(),
-            ..command(preview, what, &flags)
+            ..in_terminal(
+                preview,
+                TerminalWork::Correction(Box::new(correction), reason),
+            )
         })
-    }
-
-    fn time_argument(&self, at: DeliveryInterval) -> String {
-        wattle_reports::checks::billing::time_argument(at, self.park.offset())
     }
 }
 
-/// Work that a command signs. Each value is joined to its flag, so that no text can become an
-/// option.
-pub(super) fn command(plan: Plan, words: &str, flags: &[(&str, String)]) -> Submission {
-    let flags = flags
-        .iter()
-        .map(|(name, value)| format!("--{name}={value}"));
+/// A plan that waits for the office's own keys.
+pub(super) fn in_terminal(plan: Plan, work: TerminalWork) -> Submission {
     Submission {
-        command: words.split(' ').map(str::to_owned).chain(flags).collect(),
+        terminal_work: Some(work),
         ..plan.into()
     }
 }

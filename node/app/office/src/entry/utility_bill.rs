@@ -10,12 +10,15 @@ use wattle_client::api::BillingStatus;
 use wattle_formats::bill::{LineKind, Note};
 use wattle_formats::billing::UtilityBill;
 use wattle_formats::event::Action;
-use wattle_market::units::{Money, WattHours};
+use wattle_market::units::WattHours;
 use wattle_words::shown;
 
 use super::checked::Submission;
-use super::task::command;
-use super::{CheckedForm, Form, Input, InputKind, frozen, input_text, kwh, rejected, text, yuan};
+use super::task::in_terminal;
+use super::{
+    CheckedForm, Form, Input, InputKind, TerminalWork, frozen, input_text, kwh, rejected, text,
+    yuan,
+};
 use crate::checklist::Month;
 use crate::plan::utility_bill::{UtilityBillRequest, facts, item_labels, late_reason};
 use crate::plan::{Refusal, pass_on, utility_lines};
@@ -324,24 +327,10 @@ fn plan(
     };
 
     plan.append(calculated.plan);
-
-    let bill = &request.bill;
-    let money = |it: Money| input_text(it.0, 9);
-    let mut flags = vec![
-        ("month", request.month.to_string()),
-        ("imported", format!("{}Wh", bill.imported.0)),
-        ("exported", format!("{}Wh", bill.exported.0)),
-        ("amount", money(bill.amount)),
-        ("reference", bill.reference.clone()),
-        ("reason", reason),
-        ("replace", "new".to_owned()),
-    ];
-    let items = request.items.into_iter().chain([request.energy_charge]);
-    let items = ["power-factor", "overrun", "exports", "energy-charge"]
-        .into_iter()
-        .zip(items);
-    flags.extend(items.filter_map(|(name, amount)| Some((name, money(amount?)))));
-    Ok(command(plan, "treasurer bill record", &flags))
+    Ok(in_terminal(
+        plan,
+        TerminalWork::UtilityBill(Box::new(request)),
+    ))
 }
 
 /// The ledger recalculates the resale cap's refunds by itself.

@@ -10,7 +10,7 @@ mod questions;
 mod restart;
 mod setup;
 
-pub use opening::Opening;
+pub use opening::{Opening, OpeningSource};
 pub(crate) use opening::{billed_from_zero, start_of};
 pub use questions::{Answers, LastRegister, Question, Subject, questions};
 

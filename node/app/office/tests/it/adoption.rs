@@ -12,7 +12,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 use wattle_office::Records as _;
 use wattle_office::plan::DoubtKind;
-use wattle_office::plan::adoption::{self, Answers, LastRegister, Opening, Subject};
+use wattle_office::plan::adoption::{self, Answers, LastRegister, Opening, OpeningSource, Subject};
 use wattle_office::plan::meter_change::ratio_start;
 use wattle_office::plan::{DoubtCode, Refusal};
 use wattle_office::review::Reviewed;
@@ -407,6 +407,58 @@ fn large_meter_without_a_ratio_is_asked_and_amended_from_its_start() {
     );
 }
 
+/// A mill that was listed without a register, and the offer of its device on 2 December.
+fn unopened() -> (Office, [GatewayMeter; 1]) {
+    let mut office = listed("mill,1,200kW,,load,interval,,40\n");
+    office.advance("2026-12-02");
+    (office, [Device::first().offer(FIRST_KEY, "2026-12-02")])
+}
+
+fn opened_with(opening: Opening) -> Answers {
+    let mut answers = Answers::default();
+    answers.openings.insert(MILL, opening);
+    answers
+}
+
+#[test]
+fn register_of_another_day_bills_only_the_energy_since_the_start() {
+    // The sheet of 14 October is 18 days of 24 kWh behind the start, and the next is 13 ahead.
+    for (day, register_wh) in [("2026-10-14", 568_000), ("2026-11-14", 1_312_000)] {
+        let (mut office, offers) = unopened();
+        let answers = opened_with(Opening::Dated(WattHours(register_wh), at(day)));
+        assert_eq!(adopt(&mut office, &offers, &answers), "");
+        let billed = billed_kwh(office, Device::first(), FIRST_KEY, "2026-12-02");
+        assert_eq!(billed, TRUE_KWH, "{day}");
+    }
+
+    let (office, offers) = unopened();
+    for (day, register_wh) in [("2026-12-01", 1_720_000), ("2026-10-14", 9_000_000)] {
+        let answers = opened_with(Opening::Dated(WattHours(register_wh), at(day)));
+        let refusal = review(&office, &offers, &answers).unwrap_err();
+        assert!(refusal.what.contains("cannot be estimated"), "{refusal:?}");
+    }
+}
+
+#[test]
+fn stored_register_is_proposed_and_another_one_is_doubted() {
+    let (office, mut offers) = unopened();
+    let stored = WattHours(1_000_000);
+    offers[0].stored = vec![
+        (at("2026-11-01").start(), stored),
+        (at("2026-12-01").start(), WattHours(1_720_000)),
+    ];
+    let questions = office.at_counter(|park, records| {
+        adoption::questions(&offers, &Answers::default(), park, records)
+    });
+    assert_eq!(questions[0].source, Some(OpeningSource::Stored(stored)));
+
+    for (register_wh, doubts) in [(1_000_000, 0), (999_400, 0), (568_000, 1)] {
+        let answers = opened_with(Opening::Stated(WattHours(register_wh)));
+        let reviewed = review(&office, &offers, &answers).unwrap();
+        assert_eq!(reviewed.doubts().len(), doubts, "{register_wh}");
+    }
+}
+
 #[test]
 fn meter_that_starts_with_a_month_is_adopted_whatever_the_state_of_the_month_before() {
     let device = Device::new("2026-12-01", 1_000_000, 40);
@@ -488,7 +540,7 @@ fn plants_own_meter_and_a_device_under_two_ids_stop_a_script() {
     answers.ratios.insert(ROOF, Ratio::ONE);
     let codes = |kind, register| {
         let plain = GatewayMeter::new(ROOF, kind, roof.key, register, roof.read_ms);
-        let reviewed = review(&office, &[load, plain], &answers).unwrap();
+        let reviewed = review(&office, &[load.clone(), plain], &answers).unwrap();
         let stops = reviewed
             .doubts()
             .iter()

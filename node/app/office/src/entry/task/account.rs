@@ -9,9 +9,9 @@ use wattle_formats::rejection::Rejection;
 use wattle_words::date::Date;
 use wattle_words::{moment, shown};
 
-use super::{FormOrChooser, Task, command, refusal_message};
+use super::{FormOrChooser, Task, in_terminal, refusal_message};
 use crate::entry::checked::Submission;
-use crate::entry::{Input, InputKind, input_text, rejected, text, yuan};
+use crate::entry::{Input, InputKind, TerminalWork, input_text, rejected, text, yuan};
 use crate::plan::credit::cycle_limit;
 use crate::plan::note::{self, NoteRequest};
 use crate::plan::payment::PaymentRequest;
@@ -84,13 +84,7 @@ pub(super) fn payout(task: Task<'_>) -> FormOrChooser {
             )
         }));
 
-        let flags = [
-            ("participant", format!("#{id}")),
-            ("amount", input_text(amount.0, 9)),
-            ("date", date.to_string()),
-            ("reference", request.reference),
-        ];
-        Ok(command(plan, "treasurer withdraw", &flags))
+        Ok(in_terminal(plan, TerminalWork::Payout(request)))
     })
 }
 
@@ -110,23 +104,11 @@ pub(super) fn note(task: Task<'_>) -> FormOrChooser {
         (
             "credit",
             tr!("Credit to the tenant"),
-            ("adjustment", LineKind::Other, true),
+            (LineKind::Other, true),
         ),
-        (
-            "debit",
-            tr!("Additional charge"),
-            ("adjustment", LineKind::Other, false),
-        ),
-        (
-            "late-fee",
-            tr!("Late fee"),
-            ("late-fee", LineKind::LateFee, false),
-        ),
-        (
-            "write-off",
-            tr!("Write-off"),
-            ("write-off", LineKind::WriteOff, true),
-        ),
+        ("debit", tr!("Additional charge"), (LineKind::Other, false)),
+        ("late-fee", tr!("Late fee"), (LineKind::LateFee, false)),
+        ("write-off", tr!("Write-off"), (LineKind::WriteOff, true)),
     ];
     let choices = kinds
         .iter()
@@ -150,7 +132,7 @@ pub(super) fn note(task: Task<'_>) -> FormOrChooser {
     ];
 
     task.finish(form, inputs, |form, task| {
-        let (_, label, (name, kind, is_credit)) = form.required("kind", |typed| {
+        let (_, label, (kind, is_credit)) = form.required("kind", |typed| {
             kinds
                 .iter()
                 .find(|it| it.0 == typed)
@@ -175,19 +157,9 @@ pub(super) fn note(task: Task<'_>) -> FormOrChooser {
         plan.show(tr!("Closed month"), month);
         plan.show(tr!("Reason"), &request.reason);
 
-        let flags = [
-            ("participant", format!("#{id}")),
-            ("month", month.to_string()),
-            ("kind", name.to_owned()),
-            (
-                if is_credit { "credit" } else { "debit" },
-                input_text(amount.0, 9),
-            ),
-            ("reason", request.reason),
-        ];
         Ok(Submission {
             is_whole: true,
-            ..command(plan, "billing note issue", &flags)
+            ..in_terminal(plan, TerminalWork::Note(month, request))
         })
     })
 }

@@ -19,7 +19,7 @@ use crate::plan::history::History;
 use crate::plan::meter_change::{self, MeterChange};
 use crate::plan::reading::{self, ReadingRequest};
 use crate::plan::{Plan, demand, tenancy};
-use crate::values::{self, BAND_NAMES, all_bands};
+use crate::values::{self, all_bands};
 use crate::{Park, directory};
 
 pub(super) fn handover(task: Task<'_>) -> FormOrChooser {
@@ -122,14 +122,7 @@ pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
 
         if let Some(correction) = change.correction(park, task.records) {
             plan.actions.clear();
-            let flags = replacement_flags(&change, task);
-            return task.correction(
-                plan,
-                correction,
-                "registrar meter-replace",
-                &flags[..],
-                meter_change::repeat_reason(),
-            );
+            return task.correction(plan, correction, meter_change::repeat_reason());
         }
 
         plan.preview
@@ -149,28 +142,6 @@ pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
 }
 
 /// A replacement as the options of its command.
-fn replacement_flags(change: &MeterChange, task: &Task<'_>) -> Vec<(&'static str, String)> {
-    let mut flags = vec![
-        ("meter", change.meter.to_string()),
-        ("interval", task.time_argument(change.interval)),
-        ("meter-key", change.key.to_string()),
-    ];
-    flags.extend(
-        change
-            .ratio
-            .map(|it| ("ratio", format!("{}/{}", it.numerator, it.denominator))),
-    );
-    for (total, band, (register, bands)) in [
-        ("last", "last-band", change.last),
-        ("start", "start-band", change.start),
-    ] {
-        flags.push((total, format!("{}Wh", register.0)));
-        let named = BAND_NAMES.iter().zip(bands.into_iter().flatten());
-        flags.extend(named.map(|(name, it)| (band, format!("{}={}Wh", name[0], it.0))));
-    }
-    flags
-}
-
 pub(super) fn demand(task: Task<'_>) -> FormOrChooser {
     let (form, point) = task.about_point(tr!("Correct a billed demand"))?;
     let closed = task.records.closed_months();
@@ -198,13 +169,8 @@ pub(super) fn demand(task: Task<'_>) -> FormOrChooser {
         let correction = correction.ok_or_else(|| rejected(Rejection::MonthNotClosed))?;
         let mut preview = demand::plan(point.id, month, watts, "", task.park);
         preview.actions.clear();
-        let flags = [
-            ("point", point.id.0.to_string()),
-            ("month", month.to_string()),
-            ("power", format!("{watts}W")),
-        ];
         let reason = form.required("reason", text)?;
-        task.correction(preview, correction, "metering demand", &flags, reason)
+        task.correction(preview, correction, reason)
     })
 }
 
@@ -244,20 +210,10 @@ pub(super) fn ratio(task: Task<'_>) -> FormOrChooser {
 
         // A single amendment would discard the later setups.
         if task.is_closed(from) || installed.setups.iter().any(|it| it.0 > from) {
-            let flags = [
-                ("meter", meter.to_string()),
-                (
-                    "ratio",
-                    format!("{}/{}", ratio.numerator, ratio.denominator),
-                ),
-                ("from", task.time_argument(from)),
-            ];
             let input = correction::Input::Ratio { meter, ratio };
             return task.correction(
                 plan,
                 Correction::new(from, None, input),
-                "correct ratio",
-                &flags,
                 form.required("reason", text)?,
             );
         }
@@ -295,23 +251,14 @@ pub(super) fn reading(task: Task<'_>) -> FormOrChooser {
         let at = form.required("at", |it| park.interval(it))?;
         let register = form.required("register", kwh)?;
         let mut request = ReadingRequest::new(meter, at, Some(register));
-
-        let mut flags = vec![
-            ("meter", meter.to_string()),
-            ("at", task.time_argument(at)),
-            ("register", format!("{}Wh", register.0)),
-        ];
         for (band, register) in typed_bands("band", form)? {
             request.bands[band] = Some(register);
-            flags.push(("band", format!("{}={}Wh", BAND_NAMES[band][0], register.0)));
         }
 
         let correction = Correction::of_reading(meter, request.read(register), park);
         task.correction(
             reading::preview(&request, park),
             correction,
-            "correct reading",
-            &flags,
             form.required("reason", text)?,
         )
     })

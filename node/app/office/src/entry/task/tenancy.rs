@@ -95,11 +95,6 @@ pub(super) fn move_out(task: Task<'_>) -> FormOrChooser {
             return task.backdate_if_past(plan, form);
         }
 
-        let mut flags = vec![
-            ("point", point.id.0.to_string()),
-            ("at", task.time_argument(from)),
-        ];
-        flags.extend(successor.map(|id| ("successor", format!("#{id}"))));
         let next = park
             .registry
             .participants
@@ -110,8 +105,6 @@ pub(super) fn move_out(task: Task<'_>) -> FormOrChooser {
         task.correction(
             plan,
             Correction::new(from, None, input),
-            "correct move-out",
-            &flags,
             form.required("reason", text)?,
         )
     })
@@ -223,38 +216,8 @@ pub(super) fn lease(task: Task<'_>) -> FormOrChooser {
                 "For a closed month, enter the right tariff, price or fee."
             ));
         }
-        let mut flags = vec![
-            ("point", point.id.0.to_string()),
-            ("month", month.to_string()),
-        ];
-        for name in [
-            "tariff",
-            "fixed-price",
-            "average-uplift",
-            "demand",
-            "fee",
-            "loss-uplift",
-        ] {
-            flags.extend(form.optional(name, text)?.map(|value| (name, value)));
-        }
-        flags.extend(
-            change
-                .connection_w
-                .map(|watts| ("connection", format!("{watts}W"))),
-        );
-        flags.extend(
-            change
-                .bears_share
-                .then(|| ("loss-uplift", "shared".to_owned())),
-        );
 
         let correction = Correction::new(from, None, correction::Input::Lease(point.id, change));
-        task.correction(
-            Plan::default(),
-            correction,
-            "correct lease",
-            &flags,
-            form.required("reason", text)?,
-        )
+        task.correction(Plan::default(), correction, form.required("reason", text)?)
     })
 }

@@ -63,7 +63,7 @@ impl Offer {
                 register: meter.register,
             };
             let mut offer = Offer {
-                meter: *meter,
+                meter: meter.clone(),
                 kind: kind_of(meter.meter, park)?,
                 case: Case::Unchanged,
                 read,

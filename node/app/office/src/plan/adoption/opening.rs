@@ -8,12 +8,13 @@ use wattle_formats::bill::BilledMeter;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::metering::Revision;
 use wattle_formats::registration::{MeterId, Ratio};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::WattHours;
+use wattle_words::date::Date;
 use wattle_words::shown;
 
 use super::Answers;
-use super::case::Offer;
+use super::case::{Case, Offer};
 use crate::plan::{Doubt, DoubtCode, DoubtKind, Plan, Refusal, Usage};
 use crate::{Park, Records, directory};
 
@@ -22,8 +23,39 @@ use crate::{Park, Records, directory};
 pub enum Opening {
     /// The register that the office has stated.
     Stated(WattHours),
+    /// It is estimated from the register that was read at the start of this other interval.
+    Dated(WattHours, DeliveryInterval),
     /// Nobody knows. Billing starts from the gateway's reading, and earlier energy is not billed.
     Unknown,
+}
+
+/// Where the office can find an opening register.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OpeningSource {
+    /// The device has stored it.
+    Stored(WattHours),
+    /// The reading sheet of another day has a register, from which it can be estimated.
+    Sheet(DeliveryInterval),
+}
+
+impl OpeningSource {
+    /// `None` if the meters were read when this one's billing began.
+    pub(super) fn of(offered: &GatewayMeter, park: Park<'_>) -> Option<OpeningSource> {
+        let from = start_of(offered.meter, park)?;
+        if let Some((_, register)) = offered.stored.iter().find(|(at, _)| *at == from.start()) {
+            return Some(OpeningSource::Stored(*register));
+        }
+
+        // A tenant who arrives within a month has its meter read on that day.
+        let month = LocalMonth::of(from, park.offset());
+        let is_month_start = Date::first_of(month).first(park.offset()) == from;
+        let day = park
+            .registry
+            .reading_day()
+            .filter(|day| *day > 1 && is_month_start)?;
+        let read = Date::first_of(LocalMonth(month.0 - 1)).plus(day - 1);
+        Some(OpeningSource::Sheet(read.first(park.offset())))
+    }
 }
 
 /// A meter that has no register in the ledger, apart from the 0 that stands for a blank cell.
@@ -57,12 +89,19 @@ pub(super) fn missing_opening(
         return None;
     }
 
-    let text = tr!(
+    let mut text = tr!(
         "{0} shows {1}. It is billed from {2}, and has no opening register.",
         directory::label(meter, park.now, park),
         shown::energy(offered.register),
         park.time(from)
     );
+    if let Some(OpeningSource::Stored(register)) = OpeningSource::of(offered, park) {
+        let stored = tr!(
+            "The device has stored {} for that time.",
+            shown::energy(register)
+        );
+        text = format!("{text} {stored}");
+    }
     Some(MissingOpening { meter, text })
 }
 
@@ -70,7 +109,8 @@ pub(super) fn missing_opening(
 pub(super) fn opening_doubt(missing: &MissingOpening) -> Doubt {
     let text = tr!(
         "{0} Its whole count would be billed. State the register at that time with --opening \
-         {1}=ENERGY, or leave the earlier energy unbilled with --opening {1}=unknown.",
+         {1}=ENERGY, or that of another day with --opening {1}=ENERGY@DATE, or leave the earlier \
+         energy unbilled with --opening {1}=unknown.",
         missing.text,
         missing.meter
     );
@@ -180,9 +220,21 @@ impl Openings {
         plan: &mut Plan,
     ) -> Result<bool, Refusal> {
         let register = match self.0.get(&offer.id()) {
-            None => return Ok(false),
+            None => {
+                let listed = recorded_opening(offer.id(), park, records);
+                let listed = listed.filter(|_| offer.missing_opening.is_none());
+                plan.doubts
+                    .extend(listed.and_then(|listed| stored_doubt(offer, listed, park)));
+                return Ok(false);
+            }
             Some(Decision::Settled) => return Ok(offer.missing_opening.is_none()),
-            Some(Decision::Answered(Opening::Stated(register))) => *register,
+            Some(Decision::Answered(Opening::Stated(register))) => {
+                plan.doubts.extend(stored_doubt(offer, *register, park));
+                *register
+            }
+            Some(Decision::Answered(Opening::Dated(register, at))) => {
+                estimate(offer, *register, *at, ratio, park, plan)?
+            }
             Some(Decision::Answered(Opening::Unknown) | Decision::Restarted) => offer.read.register,
         };
         let recorded = recorded_opening(offer.id(), park, records).unwrap_or_default();
@@ -202,6 +254,77 @@ impl Openings {
         let registers = [recorded, register];
         replace_opening(&offer.meter, registers, ratio, park, records, plan).map(|()| true)
     }
+}
+
+/// A register from the last reading sheet is often that of another day.
+fn stored_doubt(offer: &Offer, opening: WattHours, park: Park<'_>) -> Option<Doubt> {
+    let Some(OpeningSource::Stored(stored)) = OpeningSource::of(&offer.meter, park) else {
+        return None;
+    };
+    let text = tr!(
+        "{0} has stored {1} for the start of its billing, but its opening register is {2}. Correct \
+         that where it was stated, or the first bill has the wrong energy.",
+        offer.label(park),
+        shown::energy(stored),
+        shown::energy(opening)
+    );
+    // A sheet leaves out the decimals.
+    let differs = stored.0.abs_diff(opening.0) >= 1_000 && offer.case == Case::First;
+    differs.then(|| Doubt::mistake(DoubtCode::OtherDevice, text).of_meter(offer.id()))
+}
+
+/// The opening register, if the meter counted evenly from a dated register to the offered one.
+fn estimate(
+    offer: &Offer,
+    register: WattHours,
+    at: DeliveryInterval,
+    ratio: Ratio,
+    park: Park<'_>,
+    plan: &mut Plan,
+) -> Result<WattHours, Refusal> {
+    let from = start_of(offer.id(), park).unwrap_or(park.now);
+    let since = |time: Timestamp| i128::from(time.0) - i128::from(at.start().0);
+    let counted_wh = i128::from(offer.read.register.0) - i128::from(register.0);
+    // A few days say little about the weeks before them.
+    let is_too_late = at > from && at.plus(DeliveryInterval::PER_WEEK) > offer.read.interval;
+    if is_too_late || counted_wh < 0 || at >= offer.read.interval {
+        let what = tr!(
+            "the opening register of {0} cannot be estimated from {1} at {2}",
+            offer.label(park),
+            shown::energy(register),
+            park.time(at)
+        );
+        return Err(Refusal::new(
+            what,
+            tr!("state an earlier register, as displayed"),
+        ));
+    }
+
+    let until_start_wh = counted_wh * since(from.start()) / since(offer.meter.read_ms);
+    let opening = (i128::from(register.0) + until_start_wh).clamp(0, offer.read.register.0.into());
+    let opening = WattHours(opening as i64);
+    let mut note = tr!(
+        "The opening register of {0} is estimated as {1}, from its register at {2}.",
+        offer.label(park),
+        shown::energy(opening),
+        park.time(at)
+    );
+    if at < from
+        && park
+            .registry
+            .meters
+            .iter()
+            .any(|meter| meter.id == offer.id())
+    {
+        let earlier_wh = ratio.primary(opening) - ratio.primary(register);
+        let advice = tr!(
+            "The {} kWh until its billing began are not billed here.",
+            shown::short_kwh(earlier_wh)
+        );
+        note = format!("{note} {advice}");
+    }
+    plan.notes.push(note);
+    Ok(opening)
 }
 
 fn partial_doubt(unknown: &Offer, other: MeterId, park: Park<'_>) -> Doubt {

@@ -8,7 +8,7 @@ use wattle_formats::registration::{MeterId, Ratio};
 use wattle_market::units::WattHours;
 
 use super::case::{Case, Offer};
-use super::{Opening, restart, setup};
+use super::{Opening, OpeningSource, restart, setup};
 use crate::plan::Refusal;
 use crate::{Park, Records};
 
@@ -62,6 +62,8 @@ pub struct Question {
     pub subject: Subject,
     /// What was found, unless an earlier question has said that.
     pub text: Option<String>,
+    /// Where the answer to [`Subject::Opening`] can be found.
+    pub source: Option<OpeningSource>,
 }
 
 impl Answers {
@@ -112,6 +114,7 @@ pub fn questions(
                     meter,
                     subject,
                     text,
+                    source: OpeningSource::of(&offer.meter, park),
                 }),
         );
     }
