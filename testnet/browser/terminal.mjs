@@ -75,6 +75,7 @@ export class Setup {
     await this.answer(/name:/, name);
     await this.answer(/province/, province);
     await this.answer(/last month/, "1");
+    await this.answer(/meters read/, "");
     await this.answer(/connect/, "n");
     await this.answer(/Keep a backup/, backup);
     await this.answer(/New passphrase/, "a long sentence");

@@ -1,9 +1,12 @@
-"""The park of the guide "Grow to a node in each building", and the guide's steps that build it."""
+"""The park of the guide "Grow to a node in each building", and separate commands that build it."""
 
 import json
+import os
 import re
 import shlex
+import signal
 import time
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -24,7 +27,7 @@ DESK = ".local/share/wattle"
 
 OFFICE, WAREHOUSE, MILL, REGULATOR = 1, 5, 6, 7
 # Each meter's power in watts, and its register in kWh at the month's start.
-METERS = {1: (24_000, 870_000), 2: (6_000, 45_000), 3: (42_000, 310_000), 4: (60_000, 9_100)}
+METERS = {1: (24_000, 870_000), 2: (6_000, 45_000), 3: (42_000, 310_000), 4: (60_000, 91_000)}
 INVERTER = 3
 
 
@@ -35,7 +38,8 @@ class Estate(Campus):
         super().__init__(home)
         self.now = START_MS
         self.advance(0)
-        self.commands: list[str] = []
+        self.is_impatient = False
+        self.commands: list[Terminal] = []
         self.copied: list[str] = []
         self.moved: list[str] = []
         self.untyped = set(COMMANDS)
@@ -84,8 +88,30 @@ class Estate(Campus):
 
     def type(self, machine: int, start: str, *changes: tuple[str, str]) -> Terminal:
         """The same for a step on the way, which counts."""
-        self.commands.append(start)
-        return self.check(machine, start, *changes)
+        self.commands.append(self.check(machine, start, *changes))
+        return self.commands[-1]
+
+    def paste(self, machine: int, line: str) -> Terminal:
+        """The same for a printed command, of which the guide shows an example."""
+        self.untyped.discard(re.sub(r"join \S+", "join TOKEN", line))
+        self.commands.append(self.terminal(machine, line))
+        return self.commands[-1]
+
+    def power_off(self, machine: int) -> None:
+        holder = Path(f"/proc/{self.running[machine].pid}")
+        network = (holder / "ns/net").readlink()
+
+        def kill_all() -> bool:
+            has_found = False
+            for process in Path("/proc").glob("[0-9]*"):
+                with suppress(OSError):
+                    if process != holder and (process / "ns/net").readlink() == network:
+                        os.kill(int(process.name), signal.SIGKILL)
+                        has_found = True
+            return not has_found
+
+        until("the machine's end", kill_all)
+        self.gateways.pop(machine, None)
 
     def copy_text(self, screen: Terminal, pattern: str) -> str:
         self.copied.append(screen.shown(pattern)[1])
@@ -136,6 +162,7 @@ def start_office(estate: Estate, is_always_on: bool) -> None:
     screen.answer("park's name:", "Harbor")
     screen.answer("province", "Shanghai")
     screen.answer(r"\(2\)\?", "2")
+    screen.answer("meters read", "")
     screen.answer("Keep a backup", "")
     choose_passphrase(screen)
     screen.answer("recovery key", "")
@@ -153,18 +180,14 @@ def start_office(estate: Estate, is_always_on: bool) -> None:
 
     estate.write(f"m{OFFICE}/tenants.csv", GUIDE.split("```csv\n")[1].split("\n```")[:1])
     screen = unlock(estate.type(OFFICE, "wattle registrar import"))
-    screen.answer("this header row", "y")
-    screen.answer("Register these meters", "y")
-    choose_passphrase(screen).answer("Grant this credit", "y")
-    screen.finish()
+    later = {r"\(n to skip\):": "n", r"building 2 now\? \S+": "n"}
+    screen.converse({**later, r"\[Y/n\]": "y"})
 
 
 def add_device(estate: Estate, machine: int, meter: int) -> None:
-    # The guide shows the meters of building 2, and the office prints those of the others.
-    shown = {1: "import=1", INVERTER: "generation=3"}.get(meter, "import=2")
-    start = f"sudo -u wattle-gateway wattle meter add ADDRESS --meter {shown}"
-    own = (shown, f"{shown[:-1]}{meter}")
-    estate.type(machine, start, ("ADDRESS", estate.device(meter)), own).finish()
+    own = f"{'generation' if meter == INVERTER else 'import'}={meter}"
+    line = f"sudo -u wattle-gateway wattle meter add {estate.device(meter)} --meter {own}"
+    estate.terminal(machine, line).finish()
 
 
 def state_openings(screen: Terminal, meters: list[int]) -> None:
@@ -187,8 +210,8 @@ def state_prices(screen: Terminal) -> None:
 
 def read_main_meter(estate: Estate) -> None:
     add_device(estate, OFFICE, 1)
-    estate.type(OFFICE, "sudo systemctl").finish()
-    screen = unlock(estate.type(OFFICE, "wattle metering adopt"))
+    estate.terminal(OFFICE, "sudo systemctl enable --now wattle-gateway").finish()
+    screen = unlock(estate.terminal(OFFICE, "wattle metering adopt"))
     state_openings(screen, [1])
     state_prices(screen)
     screen.finish()
@@ -197,15 +220,14 @@ def read_main_meter(estate: Estate) -> None:
 def add_building(estate: Estate, number: int, meters: list[int]) -> Terminal:
     """Returns the office's screen, which may have another question."""
     estate.add_computer(number, has_packages=True)
-    building = ("--building 2", f"--building {number}")
-    office = unlock(estate.type(OFFICE, "wattle node register", building))
+    office = unlock(estate.terminal(OFFICE, f"wattle node register --building {number}"))
     token = estate.copy_text(office, r"node join (\S+) --building")
     assert re.findall(r"--meter \w+=(\d)", office.text()) == [str(meter) for meter in meters]
 
     for meter in meters:
         add_device(estate, number, meter)
-    no_gateway = [(" --gateway", "")] * (not meters)
-    machine = estate.type(number, "sudo wattle --data-dir", ("TOKEN", token), building, *no_gateway)
+    flags = f"--building {number}{' --gateway' * bool(meters)}"
+    machine = estate.terminal(number, f"sudo wattle --data-dir {DATA} node join {token} {flags}")
     office.answer("Type the fingerprint", estate.copy_text(machine, r"fingerprint: (\S+) "))
     machine.finish()
     if meters:
@@ -215,7 +237,11 @@ def add_building(estate: Estate, number: int, meters: list[int]) -> Terminal:
 
 def promote(estate: Estate, office: Terminal, voters: list[int]) -> None:
     office.answer("shall they vote", "y")
+    await_voters(estate, voters)
+    office.finish()
 
+
+def await_voters(estate: Estate, voters: list[int]) -> None:
     def have_sealed() -> bool:
         estate.advance(1)
         time.sleep(1)
@@ -223,12 +249,11 @@ def promote(estate: Estate, office: Terminal, voters: list[int]) -> None:
         return bool(status["voters"] == voters == (status["sealed"] or {}).get("cosigners"))
 
     until("the new voters' seal", have_sealed, 10)
-    office.finish()
 
 
 def invite(estate: Estate, name: str, machine: int) -> None:
     estate.add_computer(machine)
-    office = unlock(estate.type(OFFICE, "wattle invite", ("warehouse", name)))
+    office = unlock(estate.terminal(OFFICE, f"wattle invite {name}"))
     link = estate.copy_text(office, r"(https:\S+) ")
 
     # A link to another park pins nothing, and makes no key.
@@ -236,7 +261,7 @@ def invite(estate: Estate, name: str, machine: int) -> None:
     assert "another park" in estate.terminal(machine, f"wattle login {other}").finish(5)
     assert not (estate.home / f"m{machine}/{DESK}").exists()
 
-    tenant = choose_passphrase(estate.type(machine, "wattle login", ("LINK", link)))
+    tenant = choose_passphrase(estate.terminal(machine, f"wattle login {link} --encrypt"))
     office.answer("Code shown", estate.copy_text(tenant, r"by phone: (\d{3} \d{3})"))
     assert f"joined as {name}" in tenant.finish()
     office.finish()

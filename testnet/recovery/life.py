@@ -7,10 +7,8 @@ import os
 import random
 import re
 import shlex
-import signal
 import time
 from collections.abc import Callable
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -155,22 +153,6 @@ class Life:
         passphrase = f"--passphrase-file {self.estate.home}/pass"
         return self.estate.terminal(machine, f"wattle {passphrase} {line}")
 
-    def power_off(self, machine: int) -> None:
-        holder = Path(f"/proc/{self.estate.running[machine].pid}")
-        network = (holder / "ns/net").readlink()
-
-        def kill_all() -> bool:
-            has_found = False
-            for process in Path("/proc").glob("[0-9]*"):
-                with suppress(OSError):
-                    if process != holder and (process / "ns/net").readlink() == network:
-                        os.kill(int(process.name), signal.SIGKILL)
-                        has_found = True
-            return not has_found
-
-        until("the machine's end", kill_all)
-        self.estate.gateways.pop(machine, None)
-
     def boot(self, building: int) -> None:
         machine = self.machines[building]
         node = "wattle-park" if building == 1 else "wattled"
@@ -182,7 +164,7 @@ class Life:
         """Switches a building's machine off for good, and puts an empty one in its place."""
         old = self.machines[building]
         new = next(self.new_machines)
-        self.power_off(old)
+        self.estate.power_off(old)
         for meter in METERS_IN[building]:
             self.retire_meter_key(old, meter)
 
@@ -201,7 +183,7 @@ class Life:
         machine.finish()
 
         vote = "y" if self.has_three_voters and self.chance.random() < 0.5 else "n"
-        office.converse({r"shall they vote\? \S+": vote, r"\[y/N\]": "y"})
+        office.converse({r"shall they vote\? \S+": vote, r"\[(y/N|Y/n)\]": "y"})
 
     # Events
 
@@ -295,7 +277,7 @@ class Life:
 
         own = f"--timeout 3 --passphrase-file {estate.home}/pass --url {estate.url(old)}"
         estate.shell(f"! wattle {own} {DEPOSIT}", old)
-        self.power_off(old)
+        self.estate.power_off(old)
 
     def cut_power(self) -> None:
         """One building or all are off for hours or days, but not at the last month's end."""
@@ -311,7 +293,7 @@ class Life:
         print(f"  buildings {buildings}, {(end_ms - estate.now) // HOUR_MS} hours", flush=True)
 
         for building in buildings:
-            self.power_off(self.machines[building])
+            self.estate.power_off(self.machines[building])
         self.pass_until(end_ms, is_recording=False)
         for building in buildings:
             self.boot(building)
