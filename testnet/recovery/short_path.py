@@ -180,7 +180,7 @@ def invite_tenants(estate: Estate) -> None:
 
 
 def join_again(estate: Estate, building: int, machine: int, replies: Replies) -> str:
-    """The two commands that replace a building's meter or its machine. Returns the office's screen."""
+    """The two commands that replace a meter or a machine. Returns the office's screen."""
     own = ("--building 2", f"--building {building}")
     office = Dialog(estate, partial(estate.check, OFFICE, "wattle node register", own), replies)
     line = office.shown(JOIN)[1]

@@ -426,6 +426,11 @@ fn register_of_another_day_bills_only_the_energy_since_the_start() {
     for (day, register_wh) in [("2026-10-14", 568_000), ("2026-11-14", 1_312_000)] {
         let (mut office, offers) = unopened();
         let answers = opened_with(Opening::Dated(WattHours(register_wh), at(day)));
+        let actions = format!(
+            "{:?}",
+            review(&office, &offers, &answers).unwrap().actions()
+        );
+        assert!(actions.contains(&format!("estimated from the register of {day}")));
         assert_eq!(adopt(&mut office, &offers, &answers), "");
         let billed = billed_kwh(office, Device::first(), FIRST_KEY, "2026-12-02");
         assert_eq!(billed, TRUE_KWH, "{day}");

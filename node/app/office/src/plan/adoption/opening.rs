@@ -251,8 +251,17 @@ impl Openings {
             );
             return Err(Refusal::new(what, tr!("correct it in the tenant list")));
         }
+        let start = start_of(offer.id(), park);
+        // The tenant's bill prints the reason.
+        let reason = match self.0[&offer.id()] {
+            Decision::Answered(Opening::Dated(_, at)) if Some(at) != start => tr!(
+                "estimated from the register of {}, so the first month's kWh are an estimate too",
+                Date::of(at.start(), park.offset())
+            ),
+            _ => tr!("the opening register of a gateway's meter"),
+        };
         let registers = [recorded, register];
-        replace_opening(&offer.meter, registers, ratio, park, records, plan).map(|()| true)
+        replace_opening(&offer.meter, registers, ratio, reason, park, records, plan).map(|()| true)
     }
 }
 
@@ -283,6 +292,10 @@ fn estimate(
     plan: &mut Plan,
 ) -> Result<WattHours, Refusal> {
     let from = start_of(offer.id(), park).unwrap_or(park.now);
+    if at == from {
+        return Ok(register);
+    }
+
     let since = |time: Timestamp| i128::from(time.0) - i128::from(at.start().0);
     let counted_wh = i128::from(offer.read.register.0) - i128::from(register.0);
     // A few days say little about the weeks before them.
@@ -294,10 +307,12 @@ fn estimate(
             shown::energy(register),
             park.time(at)
         );
-        return Err(Refusal::new(
-            what,
-            tr!("state an earlier register, as displayed"),
-        ));
+        let remedy = tr!(
+            "a few days cannot show the use since {}; take the register and the date of a sheet \
+             from before that",
+            park.time(from)
+        );
+        return Err(Refusal::new(what, remedy));
     }
 
     let until_start_wh = counted_wh * since(from.start()) / since(offer.meter.read_ms);
@@ -352,6 +367,7 @@ fn replace_opening(
     offered: &GatewayMeter,
     [recorded, register]: [WattHours; 2],
     ratio: Ratio,
+    reason: String,
     park: Park<'_>,
     records: &dyn Records,
     plan: &mut Plan,
@@ -378,7 +394,7 @@ fn replace_opening(
             registers: vec![Reading { interval, register }],
             reads: Vec::new(),
             energies: Vec::new(),
-            reason: tr!("the opening register of a gateway's meter"),
+            reason,
         })
     } else {
         // A reading can lie neither in the future, nor in the approved month before the meter's.
