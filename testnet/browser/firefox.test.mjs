@@ -1,9 +1,10 @@
 // A tenant's main flow in Firefox, which Playwright drives over WebDriver BiDi.
 
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { test } from "node:test";
 import { firefox } from "playwright-core";
-import { accept, cli, json, submit, url } from "./reference.mjs";
+import { accept, cli, HOME, json, submit, url } from "./reference.mjs";
 
 const { FIREFOX } = process.env;
 const TENANT = 5;
@@ -43,4 +44,25 @@ test("a tenant joins, orders, reads a bill and disputes it in Firefox", {
   // The other tests share this park.
   cli("", "billing", "dispute", "--answer", dispute.event, "--reason", "已复核");
   cli("", "browser-key", "revoke", "--participant", TENANT);
+});
+
+test("a file lands on the verifier's field that it is dropped on in Firefox", {
+  skip: !FIREFOX,
+}, async (context) => {
+  const browser = await firefox.launch({ channel: "moz-firefox", executablePath: FIREFOX });
+  context.after(() => browser.close());
+  const file = join(HOME, "verifier.html");
+  cli("", "log", "verifier", "--out", file);
+  const page = await browser.newPage();
+  await page.goto(`file://${file}`);
+
+  for (const field of ["zip", "earlier", "policy"]) {
+    await page.$eval(`label[for=${field}]`, (label) => {
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File(["PK"], `${label.htmlFor}.zip`));
+      label.dispatchEvent(new DragEvent("drop", { bubbles: true, dataTransfer }));
+    });
+  }
+  const chosen = await page.textContent("#chosen");
+  assert.match(chosen, /^Export: zip.zip .* Policy: policy.zip. Earlier export: earlier.zip.$/);
 });

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { check, data, open, PARK, url, WATTLE, wattle } from "./browser.mjs";
@@ -97,6 +97,68 @@ test("the page and the CLI give the same verdict on every export", async () => {
   const chinese = await verifier("zh");
   assert.deepEqual(await verify(chinese, honest), cli(honest, policy, "zh"));
   await check(chinese, "verifier-zh");
+});
+
+/** Drops a file on an element, as the system's file manager does. */
+async function drop(page, selector, file) {
+  const session = await page.context().newCDPSession(page);
+  await page.locator(selector).scrollIntoViewIfNeeded();
+  const { x, y, width } = await page.locator(selector).boundingBox();
+  const data = { items: [], files: [file], dragOperationsMask: 1 };
+  for (const type of ["dragEnter", "dragOver", "drop"]) {
+    await session.send("Input.dispatchDragEvent", { type, x: x + width / 2, y: y + 4, data });
+  }
+}
+
+test("a file lands on the field that it is dropped on, and the verdict covers all three", async () => {
+  const page = await verifier();
+  const answers = async () => {
+    await page.click("#start");
+    await page.waitForSelector("#shown .verdict", { timeout: 300_000 });
+    return (await page.locator("#shown .answer, #shown .verdict").allTextContents()).join("\n");
+  };
+  await drop(page, "label[for=zip]", zip(altered));
+  await drop(page, "label[for=policy]", policy);
+  await drop(page, "label[for=earlier]", packed);
+  await page.waitForSelector("#chosen:has-text('Earlier export: stray-policy.zip')");
+  assert.match(await answers(), /intact: NO.*earlier export: cannot tell/s);
+  const history = page.locator("#document tr", { hasText: "arlier entries were verified" });
+  assert.match(await history.textContent(), /not checked/);
+
+  await drop(page, "h1", packed);
+  await page.waitForSelector("#shown:has-text('on its field')");
+  assert.match(await page.textContent("#chosen"), /Export: altered.zip/);
+
+  await page.setInputFiles("#zip", packed);
+  assert.match(await answers(), /intact: yes.*earlier export: yes/s);
+  await page.setInputFiles("#earlier", policy);
+  assert.match(await answers(), /neither an export nor a checkpoint/);
+  await page.setInputFiles("#earlier", []);
+  await page.setInputFiles("#policy", join(honest, "tile/0/000"));
+  assert.match(await answers(), /this is not a policy/);
+});
+
+test("no file of an export can be changed without losing the verdict", async () => {
+  const exported = join(data, "every-file");
+  wattle("regulator", "export", "--out", exported);
+  const files = readdirSync(exported, { recursive: true, withFileTypes: true });
+  const paths = files
+    .filter((file) => file.isFile())
+    .map((file) => join(file.parentPath, file.name));
+  const page = await verifier();
+  assert.ok((await verify(page, exported)).passed);
+
+  for (const [index, path] of paths.entries()) {
+    const bytes = readFileSync(path);
+    writeFileSync(path, bytes.with(bytes.length >> 1, bytes[bytes.length >> 1] ^ 1));
+    assert.equal(cli(exported).passed, false, path);
+    // The browser is slower, and reads all full tiles in the same way.
+    if (!/\/\d{3}$/.test(path) || index % 8 === 0) {
+      await page.reload();
+      assert.equal((await verify(page, exported)).passed, false, path);
+    }
+    writeFileSync(path, bytes);
+  }
 });
 
 test("a policy inside the export is neither picked up nor accepted", async () => {

@@ -126,7 +126,20 @@ fn export_cut_by_month_ends_at_the_month_close_checkpoint() {
         .write(&desk.day.leaves[..size], &desk.path("closing"));
     fs::create_dir(desk.path("export/checkpoints")).unwrap();
     let kept = desk.path(&format!("export/checkpoints/{size}"));
-    fs::copy(desk.path("closing/checkpoint"), kept).unwrap();
+    let note = fs::read(desk.path("closing/checkpoint")).unwrap();
+    for place in (0..note.len()).step_by(note.len() / 9) {
+        let mut changed = note.clone();
+        changed[place] ^= 1;
+        fs::write(&kept, changed).unwrap();
+        let output = desk.run("verify", "export", &[]);
+        let named = format!("checkpoints/{size}");
+        assert!(
+            output.stdout.contains("Ledger intact: cannot tell"),
+            "{place}"
+        );
+        assert!(output.stdout.contains(&named), "{place}");
+    }
+    fs::write(kept, note).unwrap();
 
     let part = desk.path("july");
     let words = ["--month", "2026-07", "--out", text(&part), "--json"];

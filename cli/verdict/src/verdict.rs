@@ -89,6 +89,9 @@ pub struct Verdict<'a> {
     /// How a reader gets from an overcharged tenant to its bills.
     #[serde(skip)]
     pub(crate) bills: Option<BillAccess>,
+    /// Whether the opening lines answer for an earlier export.
+    #[serde(skip)]
+    pub has_earlier: bool,
 }
 
 /// How the bills of a whole export are opened.
@@ -185,6 +188,7 @@ impl<'a> Verdict<'a> {
                 Vec::new()
             },
             bills: None,
+            has_earlier: false,
         }
     }
 
@@ -264,7 +268,9 @@ impl<'a> Verdict<'a> {
         let third = report
             .is_ok()
             .then(|| tr!("Green share and CO₂: {}", green));
-        self.answers(report).into_iter().chain(third).collect()
+        let earlier = self.has_earlier.then(|| continuity_line(report));
+        let lines = self.answers(report).into_iter().chain(earlier);
+        lines.chain(third).collect()
     }
 
     /// Whether it can say anything about overcharges. A resumed verification has its months even
@@ -305,6 +311,19 @@ impl<'a> Verdict<'a> {
         let all = claims.chain([serde_json::to_value(self)]);
         all.filter_map(Result::ok).collect()
     }
+}
+
+fn continuity_line(report: &Report) -> String {
+    let answer = if report.is_ok() {
+        tr!("yes")
+    } else if report.has_failed(Claim::History) {
+        tr!("NO")
+    } else if report.unlinked == Some(Unlinked::Older) {
+        tr!("cannot tell. If that one is the newer, swap them")
+    } else {
+        tr!("cannot tell")
+    };
+    tr!("Continues your earlier export: {}", answer)
 }
 
 /// The opening lines of a report, from its two answers.

@@ -89,15 +89,31 @@ async function filesOf(entry) {
   }
 }
 
+/**
+ * The field that an item was dropped on. Beside the fields, it can only fill an empty one.
+ * @param {EventTarget | null} target @param {boolean} isExport
+ */
+function fieldOf(target, isExport) {
+  const field = target instanceof Element ? target.closest("[data-field]") : null;
+  if (field) return field.getAttribute("data-field");
+  if (isExport) return selection.copy ? null : "zip";
+  return selection.policy ? null : "policy";
+}
+
 document.addEventListener("dragover", (event) => event.preventDefault());
 document.addEventListener("drop", async (event) => {
   event.preventDefault();
   const items = [...(event.dataTransfer?.items ?? [])];
-  const entry = items.length === 1 ? items[0].webkitGetAsEntry() : null;
+  const entry = items[0]?.webkitGetAsEntry();
+  const isDirectory = entry?.isDirectory ?? false;
+  const name = event.dataTransfer?.files[0]?.name;
+  const field = fieldOf(event.target, isDirectory || /\.zip$/i.test(name ?? ""));
   try {
-    if (!entry) throw new Error("ambiguous drop");
-    if (entry.isFile) {
-      const input = /\.zip$/i.test(entry.name) ? zipInput : policyInput;
+    if (items.length !== 1 || !field || (isDirectory ? field !== "zip" : !name)) {
+      throw new Error("unclear drop");
+    }
+    if (!entry || !isDirectory) {
+      const input = /** @type {HTMLInputElement} */ (part(field));
       input.files = event.dataTransfer?.files ?? null;
       input.dispatchEvent(new Event("change"));
       return;

@@ -183,7 +183,8 @@ impl EarlierFile {
         slice(true, 0, CHECKPOINT_BYTES_MAX);
         let start = take_input();
         if !start.starts_with(b"PK") {
-            return EarlierCopy::of_checkpoint(&start);
+            let other = |_| tr::tr!("it is neither an export nor a checkpoint");
+            return EarlierCopy::of_checkpoint(&start).map_err(other);
         }
 
         let archive = Archive::new(Zip::new(true, self.size)).map_err(|error| error.to_string())?;

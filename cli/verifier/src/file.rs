@@ -60,7 +60,7 @@ pub fn file() -> String {
 fn selection() -> Markup {
     html! { div.card {
         div.pickers {
-            div {
+            div data-field="zip" {
                 label for="zip" { "1. " (tr!("Export (ZIP file)")) }
                 input id="zip" type="file" accept=".zip,application/zip";
                 details {
@@ -68,7 +68,7 @@ fn selection() -> Markup {
                     input id="export" type="file" webkitdirectory aria-label=(tr!("Export directory"));
                 }
             }
-            div {
+            div data-field="policy" {
                 label for="policy" { "2. " (tr!("Your policy file")) }
                 input id="policy" type="file";
                 p.soft { (tr!("Use your own copy, never one that came with the export.")) }
@@ -83,7 +83,7 @@ fn selection() -> Markup {
                     }
                 }
             }
-            div {
+            div data-field="earlier" {
                 label for="earlier" { "3. " (tr!("Your earlier export (optional)")) }
                 input id="earlier" type="file";
                 p.soft { (tr!("This browser remembers what it has verified. Add an export that you verified elsewhere, as its ZIP file or its checkpoint.")) }
@@ -99,7 +99,7 @@ fn selection() -> Markup {
                 data-failed=(tr!("No verdict: {0}"))
                 data-busy=(tr!("Preparing the report…"))
                 data-inside=(tr!("this policy file is part of the export. Choose your own copy, or move it out of the export directory if you put it there."))
-                data-drop=(tr!("Those items could not be read. Drop one item at a time, or use the buttons above.")) {}
+                data-drop=(tr!("Those items could not be read. Drop one item at a time on its field, or use the buttons above.")) {}
         }
         p id="work" hidden {
             progress id="bar" max="1000" value="0"

@@ -97,6 +97,10 @@ impl Inspection {
         let mut dropped = Vec::new();
         let mut view = None;
         let verified = match Policy::from_file(policy) {
+            Err(_) if !String::from_utf8_lossy(policy).contains("quorum") => Err(tr!(
+                "No verdict: this is not a policy. Choose the file named policy that the park's \
+                 office gave you."
+            )),
             Err(error) => Err(message!(
                 "viewer.bad-policy",
                 translated(&error.to_string())
@@ -187,6 +191,7 @@ impl Inspection {
         let mut verdict = Verdict::of(report, &self.policy, told, VERSION)
             .under(self.limit)
             .saved(self.is_saved);
+        verdict.has_earlier = self.earlier_name.is_some();
         verdict.dropped.clone_from(&self.dropped);
         verdict
     }

@@ -412,6 +412,15 @@ impl Findings {
             && self.failed.keys().all(|claim| *claim == Claim::History);
         report.is_signed = (has_trusted_line || is_sealed_by_park) && !self.is_mismatched;
 
+        // The link to earlier entries rests on hashes, which only sound entries confirm.
+        if self.history.is_some()
+            && Claim::ON_LEAVES
+                .iter()
+                .any(|claim| self.failed.contains_key(claim))
+        {
+            self.stop(&[Claim::History], "the entries have failed another check");
+        }
+
         report.not_covered = std::mem::take(&mut self.not_covered);
         report.difference = self.difference.take().map(|difference| *difference);
         (report.from, report.unchecked) = (self.from, self.unchecked);

@@ -188,6 +188,7 @@ pub fn verify_in(
                 policy,
                 verdict: &verdict,
             };
+            signed.judge_older(walked.ledger.as_ref(), &mut findings);
             let voters = signed.report(&walked);
             let mut succession = signed.succession(&walked, voters.as_ref(), &mut findings);
 
@@ -320,7 +321,7 @@ fn list_uncovered(source: &dyn Source, size: u64, findings: &mut Findings) {
                 .into_iter()
                 .filter(|path| path != "checkpoint" && !is_covered(path, size))
                 .filter(|path| !of_the_start(path))
-                .filter(|path| !voters::is_older_checkpoint(path, size));
+                .filter(|path| voters::older_size(path).is_none_or(|older| older > size));
             findings.not_covered = extra.collect();
         }
         Err(error) => {

@@ -4,6 +4,7 @@
 //! own (`seal`). Trust moves to later voters only on request, by the rule of [`Succession`].
 
 mod history;
+mod older;
 pub(crate) mod pin;
 pub(crate) mod seal;
 mod succession;
@@ -263,21 +264,17 @@ fn is_prefix(source: &dyn Source, checkpoint: &Checkpoint, size: u64, root: &Has
 
 /// The size of the latest older checkpoint of this log that the policy accepts.
 fn older(source: &dyn Source, checkpoint: &Checkpoint, policy: &Policy) -> Option<u64> {
-    let paths = source.list().ok()?;
-    let size_of = |path: &String| path.strip_prefix(OLDER_FOLDER)?.parse::<u64>().ok();
-    let mut sizes: Vec<u64> = paths.iter().filter_map(size_of).collect();
-    sizes.retain(|size| *size < checkpoint.size());
-    sizes.sort_unstable_by(|a, b| b.cmp(a));
-    sizes.truncate(OLDER_MAX);
-    let mut sizes = sizes.into_iter();
+    let sizes = sizes_after(source, 0).into_iter().rev();
+    let mut sizes = sizes
+        .filter(|size| *size < checkpoint.size())
+        .take(OLDER_MAX);
     sizes.find(|size| trusted_checkpoint_at(source, checkpoint, policy, *size).is_some())
 }
 
 /// The sizes of the export's older checkpoints that cover `entry`, in ascending order.
 pub(crate) fn sizes_after(source: &dyn Source, entry: u64) -> Vec<u64> {
     let paths = source.list().unwrap_or_default();
-    let size_of = |path: &String| path.strip_prefix(OLDER_FOLDER)?.parse::<u64>().ok();
-    let mut sizes: Vec<u64> = paths.iter().filter_map(size_of).collect();
+    let mut sizes: Vec<u64> = paths.iter().filter_map(|path| older_size(path)).collect();
     sizes.retain(|size| *size > entry);
     sizes.sort_unstable();
     sizes
@@ -301,11 +298,9 @@ pub(crate) fn trusted_checkpoint_at(
     is_prefix(source, checkpoint, size, older.root()).then_some((note, older))
 }
 
-/// Whether a path is that of an older checkpoint of a log of this size.
-pub(crate) fn is_older_checkpoint(path: &str, size: u64) -> bool {
-    let older = path.strip_prefix(OLDER_FOLDER);
-    older.is_some_and(|text| {
-        text.parse::<u64>()
-            .is_ok_and(|older| older <= size && older.to_string() == text)
-    })
+/// The size in the path of an older checkpoint.
+pub(crate) fn older_size(path: &str) -> Option<u64> {
+    let text = path.strip_prefix(OLDER_FOLDER)?;
+    let size = text.parse::<u64>().ok()?;
+    (size > 0 && size.to_string() == text).then_some(size)
 }
