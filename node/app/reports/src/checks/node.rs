@@ -16,11 +16,12 @@ pub(crate) const CERTIFICATE_DAYS_MIN: i64 = 60;
 const DAY_MS: i64 = 24 * 3_600_000;
 
 /// The faults that one node's answers show, without missing precautions; `now` is real time.
+/// Visitors see them, so they name no tenant.
 pub fn all(status: &Status, registry: &Registry, now: Timestamp) -> Vec<Problem> {
     let faults = crate::checks::fault::of_answers(status, Some(registry), now);
     let shown = reduce(faults, status).into_iter();
     let problems = shown.flat_map(|fault| match fault.code {
-        FaultCode::MetersSilent => meters(status, Some(registry)),
+        FaultCode::MetersSilent => meters(status, None),
         code if code.is_precaution() => Vec::new(),
         _ => vec![describe(&fault)],
     });
