@@ -190,6 +190,29 @@ test("only the reviewed draft is approved", async () => {
   await check(page, "office-draft");
 });
 
+test("an approved bill is owed before its month closes", async () => {
+  const owed = () => {
+    const { accounts } = json("treasurer", "billing", "receivables");
+    const own = accounts.find((it) => it.participant === BAKERY);
+    return own.outstanding - own.prepaid;
+  };
+  const bill = json(
+    "treasurer",
+    "bill",
+    "--draft",
+    "--month",
+    draft().month,
+    "--participant",
+    BAKERY,
+  );
+  assert.ok(bill.total > 0);
+  assert.equal(owed(), bill.account.amount_due);
+
+  await visit("/tenants");
+  const amount = (owed() / 1e9).toLocaleString("en", { minimumFractionDigits: 2 });
+  assert.ok((await page.textContent("main")).includes(amount), amount);
+});
+
 test("the bills equal the independent calculation, and the files equal the CLI's", async () => {
   park.stdin.write("\n");
   await printed(/^CLOSED/);

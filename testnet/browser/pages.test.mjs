@@ -49,6 +49,28 @@ test("everybody sees the park in both languages, and a tenant sees the order boo
   await check(page, "verify-zh");
 });
 
+test("a trader's Chinese pages have no English sentence, and one figure for the grid", async () => {
+  const page = await open({ locale: "zh-CN" });
+  await signIn(page, "registrar");
+  const { participants } = await (await page.request.get(`${url}/v1/registry`)).json();
+  const energy = (text) => Number(text.replaceAll(",", "").match(/[\d.]+/));
+  for (const { id } of participants) {
+    for (const path of ["", "/trade", "/bills", "/efficiency", "/energy"]) {
+      await page.goto(`${url}/participants/${id}${path}`);
+      await page.waitForSelector("main:not(:has(#preparing))");
+      await page.$$eval("code", (commands) => commands.map((command) => command.remove()));
+      assert.doesNotMatch(await page.textContent("main"), /([A-Za-z][a-z']+,? ){3}/, page.url());
+    }
+
+    const bands = (await page.locator("#bands b").allTextContents()).map(energy);
+    const grid = page.locator("section:not(#bands) .shares .grid b");
+    if (bands.length > 0 && !(await page.locator(".shares .storage").count())) {
+      const difference = bands.reduce((sum, part) => sum - part, energy(await grid.textContent()));
+      assert.ok(Math.abs(difference) <= bands.length, `${page.url()}: ${difference}`);
+    }
+  }
+});
+
 test("pages can be read without a script, and say who may not", async () => {
   const page = await open({ javaScriptEnabled: false });
   await page.goto(`${url}/`);
@@ -164,19 +186,26 @@ test("the Trade page lists a point's fills, and the office cannot trade there", 
   for (const { id, participant } of points) {
     const period = `from=${next_gate - 600}&to=${next_gate + 96}`;
     const { trades } = await read(`/v1/trades?participant=${participant}&${period}`);
-    const filled = trades
-      .filter((it) => it.point === id && it.filled)
-      .map((it) => it.filled / 1000);
-    await page.goto(`${url}/participants/${participant}/trade?point=${id}`);
-    const listed = async (rows) => {
-      const texts = await page.locator(`#fills ${rows} > div:first-child b`).allTextContents();
-      return texts.map((text) => Number(text.match(/[\d.]+/))).sort();
-    };
-    assert.deepEqual(await listed("li:has(.number)"), filled.sort());
     const closed = await read(`/v1/trades?participant=${participant}&${period}&lapsed=true`);
-    const lapsed = [...trades, ...closed.trades].filter((it) => it.point === id && !it.filled);
-    const ordered = lapsed.map((it) => it.ordered / 1000);
-    assert.deepEqual(await listed("li:not(:has(.number))"), ordered.sort());
+    const own = [...trades, ...closed.trades].filter((it) => it.point === id);
+    const orders = Map.groupBy(own, (it) => it.order.replace(/-\d+$/, it.side));
+    const sum = (fills, field) => fills.reduce((total, it) => total + it[field], 0);
+    const expected = [...orders.values()].map((it) => `${sum(it, "ordered")} ${sum(it, "filled")}`);
+    const filled = own.filter((it) => it.filled);
+
+    await page.goto(`${url}/participants/${participant}/trade?point=${id}`);
+    const listed = await page.locator("#fills li").evaluateAll((rows) =>
+      rows.map((row) => {
+        const kwh = row
+          .querySelector("b")
+          .textContent.replaceAll(",", "")
+          .match(/[\d.]+/);
+        const ordered = Math.round(1000 * kwh);
+        const part = row.querySelector("[data-filled]")?.dataset.filled;
+        return `${ordered} ${row.querySelector(".number") ? (part ?? ordered) : 0}`;
+      }),
+    );
+    assert.deepEqual(listed.sort(), expected.sort());
     assert.ok(await page.isDisabled("[role=switch]"));
     if (filled.length && !count++) await check(page, "fills-en");
   }

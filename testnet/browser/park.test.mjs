@@ -18,6 +18,14 @@ test("the park page refreshes, and turns public when the session ends", async ()
   assert.equal(await page.locator("#zero-carbon [data-part]").count(), 3);
   assert.match(await page.textContent("#zero-carbon"), /% clean.*Goal: 90%/s);
 
+  // A chart that has the focus keeps it, and does not hold back the rest.
+  const chart = page.locator("#overview [tabindex], #overview a").first();
+  await chart.focus();
+  await page.evaluate(() => document.querySelector(".targets").remove());
+  await page.clock.fastForward(15_000);
+  await page.waitForSelector(".targets");
+  assert.ok(await chart.evaluate((element) => element === document.activeElement));
+
   await page.context().clearCookies();
   await page.clock.fastForward(15_000);
   await page.waitForSelector("[data-live]");

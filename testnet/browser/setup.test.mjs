@@ -46,7 +46,7 @@ async function importFile() {
   await submit(page, "[data-import] button");
 }
 
-test("nine answers lead to the office's page", async () => {
+test("ten answers lead to the office's page", async () => {
   const link = await setup.found("青岛园区", "山东", join(home, "backup"));
   page = await open();
   await setup.answer(/code/, await accept(page, link));
@@ -60,6 +60,8 @@ test("nine answers lead to the office's page", async () => {
 });
 
 test("a park without a sheet enters its payee, prices, tenant list and readings", async () => {
+  const settings = await page.request.get(new URL("/office/settings", page.url()).href);
+  assert.match(await settings.text(), /id="tariffs".*id="price-basis"/s);
   await page.waitForSelector("#warnings");
   assert.deepEqual(await page.locator("#faults").allTextContents(), []);
   await check(page, "setup-checklist");

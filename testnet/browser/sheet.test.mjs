@@ -217,6 +217,8 @@ test("a row without a name is asked about, and one click bills the sheet's own c
   await check(page, "sheet-payer");
   await previewAfter(() => page.selectOption("select.open", "row:Z2=separate"));
   await previewAfter(() => page.click("[data-import] button"));
+  // The draft is compared with this sheet as soon as its first step is confirmed.
+  assert.match(await page.evaluate(() => Object.values(localStorage).join()), /甲印刷厂/);
   for (const box of await page.locator("[data-import] [type=checkbox]").all()) await box.check();
   await follow("[data-import] button");
 

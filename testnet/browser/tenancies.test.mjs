@@ -110,6 +110,10 @@ test("the node hides names and asset numbers only from anonymous visitors", asyn
 test("a move-out, a move-in and a replaced meter need no terminal", async () => {
   paper = await ended();
   assert.equal(await task(LEAVER, "move-out", { from: "2027-01-16" }), false);
+  await visit(`/tenants?participant=${LEAVER}`);
+  const statement = await page.getAttribute("#closing a", "href");
+  const printed = await page.request.get(new URL(statement, page.url()).href);
+  assert.match(await printed.text(), /closing statement/i);
   await visit("/tenants");
   await check(page, "office-tenants");
   await submit(page, "a[href$='form=tenant']");

@@ -112,6 +112,17 @@ test("months and years show the true energy and peak of every kind of tenant", a
   }
 });
 
+test("the account on a bill in credit adds up as it reads", async () => {
+  const page = await tenant("investor");
+  await page.goto(address("investor", `/bills/${DECEMBER}?format=print`));
+  const account = page.locator("table", { hasText: "Brought forward" }).locator("tbody tr");
+  const lines = await account.allInnerTexts();
+  const amounts = lines.map((line) => numbers(line).at(-1));
+  assert.match(lines.at(-2), /Plus this bill's credit/);
+  near(amounts.at(-2), -total(correct("investor", DECEMBER)), 0.011);
+  near(sum(amounts.slice(0, -1)), amounts.at(-1), 0.011);
+});
+
 test("a tenant taps from a bill down to the register readings, and prints the bill", async () => {
   const page = await tenant("cold-store");
   await page.tap(".tabs a[href$='/bills']");

@@ -186,6 +186,13 @@ test("a solar contract is proposed, accepted and ended", async () => {
     wheeling: null,
   });
 
+  const home = async () => {
+    await seller.goto(`${url}/participants/${BATTERY}`);
+    return seller.textContent("#market");
+  };
+  assert.match(await home(), /等待买方接受/);
+  assert.doesNotMatch(await home(), /[a-z]+ [a-z]+ [a-z]+/);
+
   const buyer = await enroll(BAKERY, PHONE);
   buyer.on("dialog", (dialog) => dialog.accept());
   await buyer.goto(`${url}/participants/${BAKERY}/trade`);
@@ -194,6 +201,7 @@ test("a solar contract is proposed, accepted and ended", async () => {
   await buyer.waitForURL(/#contracts/);
   await submit(buyer, "[data-contract] button:not(.secondary)");
   assert.deepEqual((await contract()).shares, [{ from, until }]);
+  assert.match(await home(), /2027-03-01 00:00 开始|等待登记员/);
   await buyer.tap("[data-contract] summary");
   const gate = async () => (await api(buyer, "/v1/status")).next_gate;
   const before = await gate();

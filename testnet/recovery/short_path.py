@@ -143,7 +143,8 @@ def join(estate: Estate, office: Dialog, machine: int, start: Callable[[str], Te
 def connect(estate: Estate) -> None:
     """One import lists the tenants, and goes on until three machines read their meters."""
     estate.write(f"m{OFFICE}/tenants.csv", GUIDE.split("```csv\n")[1].split("\n```")[:1])
-    replies = device_replies(estate) | {
+    replies: Replies = {
+        **device_replies(estate),
         r"#(\d)[^#]* register on (\S+), in kWh as displayed:": (
             lambda found: sheet_register(int(found[1]), found[2])
         ),

@@ -23,6 +23,10 @@ pub use live::Live;
 pub(super) use session::ticket;
 pub(super) use trade::settled_lines;
 
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::Context;
+
 use super::Api;
 use super::access::{AuthenticatedReader, Reader};
 use super::failure::{Failure, contain_handler};
@@ -155,12 +159,17 @@ fn guard(headers: &mut HeaderMap) {
     }
 }
 
-/// Converts problem documents into error pages, and stores the chosen language in a cookie.
+/// Runs a handler in the user's language, converts problem documents into error pages, and stores
+/// the chosen language in a cookie.
 async fn html_errors(State(api): State<Api>, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
     let Ok(asked) = PageContext::from_request_parts(&mut parts, &api).await;
     parts.extensions.insert(asked.clone());
-    let mut response = contain_handler(next.run(Request::from_parts(parts, body))).await;
+    // The handler may build text at any point, and may resume on another thread.
+    let mut handler = pin!(contain_handler(next.run(Request::from_parts(parts, body))));
+    let in_language =
+        |context: &mut Context<'_>| within(asked.language, || handler.as_mut().poll(context));
+    let mut response = poll_fn(in_language).await;
     let is_problem = response
         .headers()
         .get(header::CONTENT_TYPE)

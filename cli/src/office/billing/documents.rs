@@ -55,8 +55,23 @@ pub(super) fn run(
         DocumentCommand::Payment(command) => payments::run(command, &park, output),
         DocumentCommand::Receivables { on, format } => {
             output.check_format(*format != ReportFormat::Text)?;
+            let mut books = books()?;
+            let is_billing = books.registry.billing.is_some();
+            if is_billing
+                && books
+                    .client
+                    .billing(None)?
+                    .months
+                    .iter()
+                    .any(|month| month.approved)
+            {
+                let draft = crate::shared::client::accounts::draft(&books.client, None)?;
+                for customer in &mut books.customers {
+                    customer.add_approved(&draft, park.today());
+                }
+            }
             output.report(
-                &Receivables::of(&books()?.customers, on.unwrap_or(park.today())),
+                &Receivables::of(&books.customers, on.unwrap_or(park.today())),
                 *format,
             )
         }

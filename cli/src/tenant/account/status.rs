@@ -186,7 +186,7 @@ fn month(
                 now.plus(ORDER_HORIZON_INTERVALS),
             )?
             .len(),
-        contracts: contracts::running(&contracts, tenant, now, registry),
+        contracts: contracts::stages(&contracts, tenant, now, registry, park.offset()),
         total,
     })
 }

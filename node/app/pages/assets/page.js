@@ -503,6 +503,37 @@ document.querySelector("form[action='/close']")?.addEventListener("submit", () =
 /** @typedef {{ html?: string, isOffline: boolean }} Update */
 
 const REOPEN_MS = 5_000;
+/** How long selected text delays an update, so that it can be copied. */
+const SELECTION_MS = 10_000;
+
+/** @type {string | undefined} The update that waits for a selection. */
+let delayedHtml;
+
+/**
+ * Shows newer content, and keeps the focus and the open details at their places.
+ * @param {Element} place @param {string} html
+ */
+function showUpdate(place, html) {
+  const replace = (/** @type {string} */ content) => {
+    const controls = () => [...place.querySelectorAll("a, button, summary, [tabindex]")];
+    const focused = controls().indexOf(document.activeElement ?? place);
+    const wereOpen = [...place.querySelectorAll("details")].map((details) => details.open);
+    place.innerHTML = content;
+    place.querySelectorAll("details").forEach((details, index) => {
+      details.open = wereOpen[index] ?? details.open;
+    });
+    /** @type {HTMLElement | undefined} */ (controls()[focused])?.focus({ preventScroll: true });
+  };
+
+  if (delayedHtml === undefined) {
+    if (document.getSelection()?.isCollapsed !== false) return replace(html);
+    setTimeout(() => {
+      replace(delayedHtml ?? html);
+      delayedHtml = undefined;
+    }, SELECTION_MS);
+  }
+  delayedHtml = html;
+}
 
 /**
  * Holds the stream until `signal` aborts, and relays it to the other tabs.
@@ -543,9 +574,7 @@ function live() {
   const place = document.querySelector("[data-live]");
   if (!(place instanceof HTMLElement)) return;
   const show = (/** @type {Update} */ { html, isOffline }) => {
-    // Replacing the content would drop the keyboard focus or the selection.
-    const isRead = place.contains(document.activeElement) || !document.getSelection()?.isCollapsed;
-    if (html && !isRead && !document.hidden) place.innerHTML = html;
+    if (html && !document.hidden) showUpdate(place, html);
     document.getElementById("silent")?.toggleAttribute("hidden", !isOffline);
   };
   const name = place.dataset.live ?? "";

@@ -8,7 +8,6 @@ setInterval(async () => {
     .catch(() => "");
   const update = new DOMParser().parseFromString(text, "text/html").getElementById("overview");
   document.getElementById("silent")?.toggleAttribute("hidden", update !== null);
-  const isInUse = place.matches(":focus-within") || !document.getSelection()?.isCollapsed;
   if (update?.dataset.live) location.reload();
-  else if (update && !isInUse) place.replaceChildren(...update.childNodes);
+  else if (update) showUpdate(place, update.innerHTML);
 }, 5_000);

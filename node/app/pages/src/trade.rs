@@ -13,7 +13,7 @@ pub use fields::Fields;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_client::api::{
-    MeasuredInterval, OpenOrder, PoolSchedule, RegisteredPoint, Registry, Trade,
+    MeasuredInterval, OpenOrder, PoolSchedule, RegisteredPoint, Registry, SettledLine, Trade,
 };
 use wattle_formats::browser::BrowserLimits;
 use wattle_formats::genesis::Genesis;
@@ -21,7 +21,7 @@ use wattle_formats::registration::{ParticipantId, Point};
 use wattle_formats::supply::SupplyContract;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
-use wattle_market::units::{Money, Price};
+use wattle_market::units::{Money, Price, WattHours};
 use wattle_office::plan::DoubtCode::{OfferAboveSurplus, UnstatedPrices};
 use wattle_office::plan::Plan;
 use wattle_office::plan::order::Trader;
@@ -32,6 +32,7 @@ use wattle_reports::checks::order::CheckTime;
 use wattle_reports::checks::price::{PoolHistory, grid_price};
 use wattle_reports::labels::building_name;
 use wattle_reports::trading::has_sellers;
+use wattle_words::shown;
 
 use crate::assets::FORMS;
 use crate::frame::Content;
@@ -90,6 +91,8 @@ pub struct Market {
     pub auctions: Vec<Auction>,
     /// The tenant's recent fills. An order that lapsed is a fill of zero energy.
     pub fills: Vec<Trade>,
+    /// The settlements of the intervals in which it has sold by order.
+    pub settled: Vec<SettledLine>,
     /// What each proposed contract would have changed.
     pub estimates: Vec<wattle_client::api::ContractEstimate>,
     /// The solar energy that found no buyer in recent days.
@@ -104,6 +107,7 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
         mut ahead,
         auctions,
         fills,
+        settled,
         estimates,
         surplus,
         offer,
@@ -171,7 +175,7 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
                 (order::card(account, point, fields, pool, basis))
                 div.stack {
                     (open::orders(account, id, fields.text("done")))
-                    (open::fills(account, id, &fills))
+                    (open::fills(account, id, &fills, &settled))
                 }
             }
             (market::outlook(&ahead, account.offset()))
@@ -180,6 +184,18 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
         @if !auctions.is_empty() { (market::auctions(&auctions, account.offset())) }
     };
     Content { title, body }
+}
+
+/// Whether a point's schedule keeps it out of the next interval's pool.
+pub(crate) fn is_paused(point: &RegisteredPoint) -> bool {
+    point.scheduled.is_some_and(|entry| !entry.enrolled)
+}
+
+pub(crate) fn shortfall_text(energy: WattHours) -> String {
+    tr!(
+        "You sold {} that you did not deliver, and paid for its replacement.",
+        shown::energy(energy)
+    )
 }
 
 /// The review for the form of this name.

@@ -1,7 +1,7 @@
 //! A customer's account as an accountant keeps it: bills, notes and payments in whole fen.
 
 use tr::tr;
-use wattle_client::api::{ChargeKind, Invoice, Invoices, Registry};
+use wattle_client::api::{ChargeKind, Draft, Invoice, Invoices, Registry};
 use wattle_formats::billing::Party;
 use wattle_formats::derived::IssuedNote;
 use wattle_formats::registration::ParticipantId;
@@ -145,6 +145,33 @@ impl Customer {
             is_landlord: history.landlord == Some(id),
             entries: entries(&invoices, began.min(today), offset),
             invoices,
+        }
+    }
+
+    /// Counts the bills of approved months as issued today, because their amounts are final.
+    pub fn add_approved(&mut self, draft: &Draft, today: Date) {
+        let days = self.party.payment_days.or(self.landlord.payment_days);
+        let approved = draft.months.iter().filter(|month| month.status.approved);
+        let own = approved
+            .flat_map(|month| &month.bills)
+            .filter(|own| own.bill.participant == self.id);
+        for invoice in own.filter_map(|own| own.invoice.as_ref()) {
+            // The draft can be older than the account.
+            if self
+                .invoices
+                .invoices
+                .iter()
+                .all(|issued| issued.month != invoice.month)
+            {
+                self.entries.push(Entry {
+                    leaf: draft.log.committed,
+                    date: today,
+                    due: today.plus(days.unwrap_or(PAYMENT_DAYS)),
+                    amount: fen(invoice.total().0.into()),
+                    month: Some(invoice.month),
+                    kind: EntryKind::Bill,
+                });
+            }
         }
     }
 

@@ -62,36 +62,49 @@ pub fn fields(
     fields
 }
 
-/// One sentence for each delivery under a contract that runs at `now` and involves `participant`.
-pub fn running(
+/// One sentence for each of a participant's deliveries that has not ended, with its next date.
+pub fn stages(
     contracts: &[SupplyContract],
     participant: ParticipantId,
     now: DeliveryInterval,
     registry: &Registry,
+    offset: i16,
 ) -> Vec<String> {
     let sentence = |contract: &SupplyContract, buyer: PointId, share: &SupplyShare| {
         let (seller, plant_until) = registry.holder(contract.offer.plant)?;
         let (buyer, buyer_until) = registry.holder(buyer)?;
         let until = [plant_until, buyer_until].into_iter().flatten();
-        let supply = share.from?.max(contract.from?)..until.fold(share.until, Ord::min);
+        let until = until.fold(share.until, Ord::min);
+        let start = share.from.zip(contract.from).map(|(own, all)| own.max(all));
+        let stage = match start {
+            _ if until <= now.max(start.unwrap_or(contract.offer.from)) => return None,
+            Some(start) if now < start => tr!("It starts at {}.", plain_text(start, offset)),
+            Some(_) => tr!("It ends at {}.", plain_text(until, offset)),
+            None if share.from.is_none() => tr!("It awaits the buyer's acceptance."),
+            None => tr!("It awaits acceptance by the registrar or another buyer."),
+        };
+
         let name = |id| ParticipantLabel::of(registry, id).name.unwrap_or_default();
         let id = contract.id;
         let price = price_text(contract.offer.price);
-        match supply.contains(&now) {
-            true if participant == seller => Some(tr!(
+        let terms = if participant == seller {
+            tr!(
                 "Contract {0}: you sell to {1} at {2}",
                 id,
                 name(buyer),
                 price
-            )),
-            true if participant == buyer => Some(tr!(
+            )
+        } else {
+            tr!(
                 "Contract {0}: you buy from {1} at {2}",
                 id,
                 name(seller),
                 price
-            )),
-            _ => None,
-        }
+            )
+        };
+        [seller, buyer]
+            .contains(&participant)
+            .then(|| tr!("{0}. {1}", terms, stage))
     };
     let all = contracts.iter().flat_map(|contract| {
         let shares = contract.offer.buyers.iter().zip(&contract.shares);

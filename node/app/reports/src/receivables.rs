@@ -27,7 +27,7 @@ pub struct Receivables {
     log: Extent,
 }
 
-/// One customer's balance, in nano-yuan. It excludes months that are not closed.
+/// One customer's balance, in nano-yuan. It has the documents of the customer's account.
 #[derive(Debug, Serialize)]
 pub struct Receivable {
     /// The participant ID.

@@ -9,6 +9,7 @@ use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::registration::{MarketMode, ParticipantId};
 use wattle_formats::supply::SupplyContract;
 use wattle_market::interval::{DeliveryInterval, IntervalRange};
+use wattle_market::order::Side;
 use wattle_office::plan::order::output_period;
 use wattle_pages::frame::Part;
 use wattle_pages::ticket::{self, Outcome};
@@ -54,6 +55,15 @@ pub(super) async fn page(
     market
         .fills
         .extend(lapsed_of(&api, participant, period.into()).await?.trades);
+    let sales = market.fills.iter().filter(|fill| fill.side == Side::Sell);
+    if let Some(first) = sales
+        .map(|fill| fill.interval)
+        .min()
+        .filter(|first| *first < next)
+    {
+        market.settled =
+            settled_lines(&api, participant, IntervalRange::new(first, next.minus(1))).await?;
+    }
     market.ahead = points_and_prices(&api, participant, next).await?.1;
     market.auctions = api.ask(super::live::auctions).await?;
     market.surplus = crate::api::surplus::recent(&api).await?;

@@ -116,10 +116,7 @@ impl Setup<'_> {
 
         self.take(Step::AddRecoveryKey(file.to_owned()))?;
         let _ = system::copy_owner(&self.office, file);
-        let text = tr!(
-            "Lock {} away from this computer and its backup. Whoever has it controls the park.",
-            file.display()
-        );
+        let text = tr!("Lock {} away. It controls the park.", file.display());
         inform!("{text}");
         Ok(())
     }

@@ -26,6 +26,9 @@ pub(super) struct ChargeColumn {
     header: String,
     /// The sum of each tenant's rows, in nano-yuan.
     amounts: BTreeMap<String, i128>,
+    /// Whether its sheet has prices of its own, which the park's surcharge does not change.
+    #[serde(default)]
+    has_own_prices: bool,
 }
 
 /// A tenant whose sheet and draft both have a total.
@@ -38,7 +41,7 @@ struct Gap<'a> {
 
 impl ChargeColumn {
     pub(super) fn all(sheet: &BillingSheet) -> Vec<ChargeColumn> {
-        use SheetRole::{CapacityAmount, SharedAmount};
+        use SheetRole::{CapacityAmount, FixedPrice, Price, SharedAmount};
         let unbilled = sheet.columns.iter().enumerate().filter(|(_, column)| {
             column.is_unexplained || matches!(column.role, Some(CapacityAmount | SharedAmount))
         });
@@ -48,6 +51,9 @@ impl ChargeColumn {
                 index,
                 header: column.header.clone(),
                 amounts: BTreeMap::new(),
+                has_own_prices: [Price, FixedPrice]
+                    .iter()
+                    .any(|role| sheet.column(*role).is_some()),
             });
         columns.collect()
     }
@@ -67,10 +73,10 @@ pub(super) fn offer(columns: &[ChargeColumn], comparison: &mut Comparison) {
     };
     let names = Vec::from_iter(chosen.iter().map(|column| &*column.header)).join(&tr!(", "));
 
-    if let Some(price) = price_per_kwh(&chosen, &gaps) {
+    if let Some(price) = price_per_kwh(&chosen, &gaps).filter(|_| !chosen[0].has_own_prices) {
         comparison.add_note(tr!(
-            "The sheet also charges {0}, which is {1}. Enter that as the service charge on the \
-             utility bill's form, or in a column of the sheet.",
+            "The sheet also charges {0}, which is {1}. Enter that under “Plus a surcharge” on the \
+             utility bill's form.",
             names,
             shown::unit_price(price)
         ));

@@ -249,7 +249,12 @@ fn point_cells(
 fn building(row: &ConvertedRow<'_>) -> u16 {
     let room = row.source.get(SheetRole::Room).unwrap_or_default();
     let is_room = room.parse::<u32>().is_ok_and(|it| it >= ROOM_MIN.into());
+    // Room A101 is in building A.
+    let lettered = |_| {
+        tenants::building(room.trim_end_matches(|sign: char| sign.is_ascii_digit() || sign == '室'))
+    };
     tenants::building(room)
+        .or_else(lettered)
         .ok()
         .filter(|_| !is_room)
         .unwrap_or(1)

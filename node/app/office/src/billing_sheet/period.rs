@@ -83,6 +83,15 @@ impl SheetPeriod {
             .or_else(|| months.into_iter().min_by_key(distance))
             .unwrap_or(around);
 
+        let is_early = stated.is_none() && titled().is_some_and(|closing| closing > park.now);
+        if let Some(title) = titled_month(sheet, park).filter(|title| is_early && *title != month) {
+            let what = tr!("the sheet is that of {}, which is not over", title);
+            return Err(Refusal::new(
+                what,
+                tr!("correct its title, or state the date of its readings"),
+            ));
+        }
+
         let is_missed = closed.is_none();
         let other_day = needed_day(read_at, rule(month, park), park).or(is_missed.then_some(day));
 

@@ -275,3 +275,35 @@ fn reimporting_an_outdated_tenant_list_does_not_restore_a_cancelled_move_out() {
     );
     assert_eq!(billed(&office, "shop"), ["2,480.00", "2,400.00"]);
 }
+
+#[test]
+fn new_tenant_with_a_known_name_or_asset_number_is_told_who_has_it() {
+    let office = Office::new();
+    let form = |name: &str, asset: &str| {
+        format!(
+            "form=tenant&name={name}&from=2026-11-20&building=7&connection=20&meter=flat&\
+             asset={asset}&register=5&ratio=1"
+        )
+    };
+    let desk = office.desk();
+    let refusal = desk
+        .form(&form("bakery", "MILL"))
+        .form
+        .review
+        .unwrap()
+        .unwrap_err();
+    assert!(refusal.contains("belongs to mill"), "{refusal}");
+    let notes = desk.task(&form("mill", "NEW")).notes().join(" ");
+    assert!(notes.contains("mill is a tenant already"), "{notes}");
+}
+
+#[test]
+fn billed_reading_is_chosen_among_the_recorded_ones() {
+    let office = Office::new();
+    let inputs = office.desk().form("form=reading&meter=1").form.inputs;
+    let time = inputs.iter().find(|input| input.name == "at").unwrap();
+    let wattle_office::entry::InputKind::Choice(choices) = &time.kind else {
+        panic!("{time:?}");
+    };
+    assert_eq!(choices[0].0, "2026-11-01T00:00");
+}

@@ -74,8 +74,9 @@ pub fn history(meter: MeterId, read: &MeterRead<'_>, park: Park<'_>) -> Markup {
         ul.rows { @for (reading, is_open) in read.history().take(5) { li {
             @let at = reading.interval.next();
             div { b { (shown::energy(reading.register)) } span.soft { (park.time(at)) } }
-            @if is_open {
-                a.button.secondary.small href=(address(meter, at, park)) { (tr!("Correct")) }
+            @let billed = || fields(meter, at, park).with("form", "reading").address(super::TASK);
+            a.button.secondary.small href=(if is_open { address(meter, at, park) } else { billed() }) {
+                (tr!("Correct"))
             }
         } } }
     } }
@@ -83,10 +84,13 @@ pub fn history(meter: MeterId, read: &MeterRead<'_>, park: Park<'_>) -> Markup {
 
 /// The form for a reading at a given time.
 pub(super) fn address(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
+    fields(meter, at, park).address("/office/meters/read")
+}
+
+fn fields(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> Fields {
     Fields::default()
         .with("meter", meter)
         .with("at", park.time(at).replace(' ', "T"))
-        .address("/office/meters/read")
 }
 
 /// The pages of the Readings tab.

@@ -6,12 +6,13 @@ use wattle_market::interval::LocalMonth;
 use wattle_market::units::Price;
 use wattle_office::entry::tariff::upcoming;
 use wattle_office::plan::payment_options;
-use wattle_office::{Fields, Park, documents};
+use wattle_office::{Fields, Park, documents, price_basis};
 use wattle_reports::account::Customer;
 use wattle_words::shown;
 
 use super::{facts, message, saved};
 use crate::frame::Content;
+use crate::tenant::price_remark;
 use crate::ui::{self, Tone};
 
 /// The page's path.
@@ -79,6 +80,7 @@ fn tariffs(open: &[LocalMonth], park: Park<'_>) -> Markup {
 
     html! { section #tariffs {
         h2 { (tr!("Hours and prices")) }
+        (price_remark(price_basis::of_market(park.now, park), this_month))
         (facts(&documents::month_prices(this_month, park)))
         div.actions {
             @for month in open.iter().chain([&next]) {

@@ -14,7 +14,7 @@ use crate::assets::JOIN;
 use crate::frame::Content;
 use crate::sign;
 use crate::tenant::bills::{Bills, history};
-use crate::tenant::{amount, back_link, content, pending};
+use crate::tenant::{Links, amount, back_link, content, pending};
 use crate::ui::{self, Icon, Tone};
 
 /// Renders the page. `devices` is the number of the tenant's linked phones and browsers.
@@ -42,7 +42,7 @@ pub fn page(
         (saved(fields))
         @if bills.is_pending { (pending()) }
         div.split {
-            div { (account(bills)) (contact(customer)) (invitation(id, devices)) }
+            div { (account(bills)) (closing(bills, park)) (contact(customer)) (invitation(id, devices)) }
             div {
                 @for one in disputes.iter().rev() { (disputes::card(one, &tr!("Disputed bill"))) }
                 @for row in points(id, park) { (point(row, park)) }
@@ -74,6 +74,24 @@ fn account(bills: &Bills<'_>) -> Markup {
         (facts(&Vec::from_iter(due.into_iter().chain(others))))
         (links("participant", bills.customer.id.0, &forms))
     } }
+}
+
+/// The last bill of a tenant who has left, and what can be refunded before its month closes.
+fn closing(bills: &Bills<'_>, park: Park<'_>) -> Markup {
+    let id = bills.customer.id;
+    let has_left = points(id, park).all(|row| row.until.is_some_and(|end| end <= park.now));
+    let summary = &bills.summary;
+    let refundable = (summary.balance - summary.unposted_credit).max(0);
+
+    html! { @if let Some(last) = bills.months.last().filter(|_| has_left) { section #closing {
+        h2 { (tr!("Move out")) }
+        (facts(&[(tr!("Refundable now"), shown::money(refundable))]))
+        div.actions {
+            a.button.secondary.small href={ (Links(id).bill(last.month)) "?format=print" } {
+                (ui::icon(Icon::Print)) (tr!("Closing statement"))
+            }
+        }
+    } } }
 }
 
 fn contact(customer: &Customer) -> Markup {

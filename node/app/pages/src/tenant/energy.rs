@@ -6,7 +6,7 @@ use wattle_client::api::Invoice;
 use wattle_formats::books::View;
 use wattle_market::interval::DeliveryInterval;
 use wattle_reports::daily::{self, Measure};
-use wattle_reports::trading;
+use wattle_reports::trading::{self, TradedEnergy};
 use wattle_reports::usage::{Period, Span, Totals, Usage};
 use wattle_reports::{bands, invoice};
 use wattle_words::document::Block;
@@ -179,9 +179,18 @@ fn by_band(usage: &Usage) -> Markup {
             Some(shown::money(*amount)),
         )
     });
+    let billed_wh: i128 = usage.bands.values().map(|(energy, _)| energy).sum();
+    let replaced_wh = TradedEnergy::of_totals(&usage.total).from_grid - billed_wh;
+    let replaced = (
+        "park",
+        tr!("In a seller's place, at the agreed price"),
+        replaced_wh.max(0),
+        None,
+    );
+
     html! { @if usage.bands.keys().any(Option::is_some) { section id="bands" {
         h2 { (tr!("Grid energy by tariff band")) }
-        (shares(&rows.collect::<Vec<_>>()))
+        (shares(&Vec::from_iter(rows.chain([replaced]))))
     } } }
 }
 

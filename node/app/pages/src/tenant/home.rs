@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_client::api::{Day, DisputeThread, Invoice, MeasuredInterval};
+use wattle_client::api::{Day, DisputeThread, Invoice, MeasuredInterval, RegisteredPoint};
 use wattle_formats::record::PaymentOptions;
 use wattle_market::units::{Money, Price};
 use wattle_reports::account::Customer;
@@ -25,6 +25,7 @@ use super::{Links, Stage, amount, bills, card_head, content, payment, pending};
 use crate::flow::{self, Flows};
 use crate::frame::Content;
 use crate::market::cheapest_hours;
+use crate::trade::{is_paused, shortfall_text};
 use crate::ui::{Icon, Tone, badge, empty, heading, icon};
 
 /// The content of the page.
@@ -58,13 +59,13 @@ pub struct Home<'a> {
     pub has_solar: bool,
     /// Whether the tenant has a battery meter.
     pub has_battery: bool,
-    /// Whether automatic trading is off at one of the tenant's points.
-    pub can_enroll: bool,
+    /// The tenant's points that can trade with somebody.
+    pub traders: Vec<RegisteredPoint>,
     /// These replace the estimated figures of hand-read meters.
     pub readings: Option<&'a HandReadings>,
     /// The disputes that the office has recently answered.
     pub answered: &'a [DisputeThread],
-    /// One sentence for each running solar contract.
+    /// One sentence for each solar contract that has not ended.
     pub contracts: &'a [String],
     /// The merchant code and the office's phone number.
     pub payment_options: PaymentOptions,
@@ -91,7 +92,7 @@ pub fn render(page: &Home<'_>) -> Content {
             (account(page, links))
             (last_bill(page, links))
             @if page.readings.is_none() {
-                (month(page, page.contracts, links))
+                (month(page, links))
                 (latest(page))
             }
         }
@@ -103,11 +104,7 @@ pub fn render(page: &Home<'_>) -> Content {
             }
         } }
         (crate::alerts::tenant(&alerts.cloned().collect::<Vec<_>>()))
-        @if page.can_enroll { section.prompt id="enroll" {
-            (icon(Icon::Trade))
-            div { h2 { (tr!("Save with automatic trading")) } }
-            a.button href=(links.page("trade")) { (tr!("Set up")) }
-        } }
+        (market(page, links))
     };
     content(tr!("Home"), &body)
 }
@@ -117,16 +114,37 @@ fn facts(rows: &[(String, String)]) -> Markup {
 }
 
 /// What was traded, if anything was.
-fn traded(figures: &[(String, String)], total: &Day, contracts: &[String]) -> Markup {
-    let remark = trading::remark(total).filter(|_| !figures.is_empty());
-    html! { @if !figures.is_empty() || !contracts.is_empty() { div.savings id="trading" {
+fn traded(figures: &[(String, String)], total: &Day) -> Markup {
+    html! { @if !figures.is_empty() { div.savings id="trading" {
         (facts(figures))
-        @if remark.is_some() || !contracts.is_empty() { details {
-            summary { @if contracts.is_empty() { (tr!("Details")) }
-                @else { (tr!("Solar contracts")) } }
-            @for text in contracts.iter().chain(&remark) { p.soft { (one_line(text)) } }
-        } }
+        @if total.shortfall.0 > 0 { p data-shortfall { (shortfall_text(total.shortfall)) } }
+        @if let Some(remark) = trading::remark(total) {
+            details { summary { (tr!("Details")) } p.soft { (one_line(&remark)) } }
+        }
     } } }
+}
+
+/// Whether the tenant trades automatically, and the stage of each contract.
+fn market(page: &Home<'_>, links: Links) -> Markup {
+    let is_off = |point: &RegisteredPoint| !point.enrolled && point.scheduled.is_none();
+    let can_enroll = page.traders.iter().any(is_off);
+    let mode = match page.traders.iter().any(is_paused) {
+        true => tr!("Automatic trading is paused by your schedule."),
+        false => tr!("Automatic trading is on."),
+    };
+    let mode = (!can_enroll && !page.traders.is_empty()).then_some(mode);
+
+    html! {
+        @if mode.is_some() || !page.contracts.is_empty() { section id="market" {
+            (card_head(&tr!("Trade"), &links.page("trade"), &tr!("Details")))
+            @for text in mode.iter().chain(page.contracts) { p { (one_line(text)) } }
+        } }
+        @if can_enroll { section.prompt id="enroll" {
+            (icon(Icon::Trade))
+            div { h2 { (tr!("Save with automatic trading")) } }
+            a.button href=(links.page("trade")) { (tr!("Set up")) }
+        } }
+    }
 }
 
 /// How the last bill changed, and what the tenant can do about the next. Hand-read meters have not
@@ -163,11 +181,7 @@ fn last_bill(page: &Home<'_>, links: Links) -> Markup {
             (facts(&hours))
         }
         @if is_untimed { p.soft { (tr!("Your meter does not record the hours.")) } }
-        @match hand_read {
-            Some(Some(bill)) => (traded(&bill.trading_figures(), &bill.usage(), page.contracts)),
-            Some(None) => (traded(&[], &Day::default(), page.contracts)),
-            None => {}
-        }
+        @if let Some(Some(bill)) = hand_read { (traded(&bill.trading_figures(), &bill.usage())) }
     } }
 }
 
@@ -266,7 +280,7 @@ fn latest(page: &Home<'_>) -> Markup {
     } }
 }
 
-fn month(page: &Home<'_>, contracts: &[String], links: Links) -> Markup {
+fn month(page: &Home<'_>, links: Links) -> Markup {
     let cost = &page.cost;
     let period = page.month.period;
     let title = tr!("Cost in {}", period.name());
@@ -283,9 +297,9 @@ fn month(page: &Home<'_>, contracts: &[String], links: Links) -> Markup {
     } else {
         Vec::new()
     };
-    // A difference of one fen comes from rounding the lines of the bill.
-    let fen = i128::from(Money::FEN.0);
-    let is_part = |amount: i128| amount.abs() > fen && (amount - cost.total).abs() > fen;
+    // A difference of a few fen comes from rounding the lines of the bill.
+    let noise = 5 * i128::from(Money::FEN.0);
+    let is_part = |amount: i128| amount.abs() > noise && (amount - cost.total).abs() > noise;
 
     // The green energy is usually what was bought from neighbors.
     let footprint = (total.day.used.0 > 0).then(|| Footprint::of(&total.day));
@@ -314,7 +328,7 @@ fn month(page: &Home<'_>, contracts: &[String], links: Links) -> Markup {
             (facts(&parts))
             @if let Some(text) = footprint.and_then(|it| it.purposes()) { p.soft { (text) } }
         } }
-        (traded(&trades, &total.day, contracts))
+        (traded(&trades, &total.day))
         @if let Some(battery) = page.month.battery { dl.facts.savings {
             dt { (tr!("Battery savings")) } dd { (shown::amount(battery.money)) }
         } }

@@ -292,10 +292,10 @@ impl Bill {
         if let Some(draft) = self.draft.filter(|draft| draft.earlier != 0) {
             table.row([tr!("Drafts for earlier months"), signed(draft.earlier)]);
         }
-        let own = if sign < 0 {
-            tr!("Less this bill")
-        } else {
-            tr!("Bill total")
+        let own = match (sign, self.total) {
+            (..0, ..0) => tr!("Plus this bill's credit"),
+            (..0, _) => tr!("Less this bill"),
+            _ => tr!("Bill total"),
         };
         table.row([own, signed(self.total)]);
         table.rule();

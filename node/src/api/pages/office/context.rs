@@ -174,6 +174,19 @@ impl OfficeContext {
             .collect())
     }
 
+    /// The accounts with the bills of approved months, whose notices ask for payment.
+    pub(super) async fn debtors(&self) -> Result<Vec<Customer>, Failure> {
+        let mut customers = self.customers().await?;
+        if self.month().unclosed.is_some_and(|month| month.approved)
+            && let Drafted::Ready(draft) = self.draft(20).await?
+        {
+            for customer in &mut customers {
+                customer.add_approved(&draft, self.park().today());
+            }
+        }
+        Ok(customers)
+    }
+
     /// Lets planners look up accounts.
     pub(super) async fn with_accounts(mut self) -> Result<OfficeContext, Failure> {
         self.accounts = self.customers().await?;

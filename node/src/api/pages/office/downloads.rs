@@ -34,7 +34,10 @@ pub(super) async fn download(context: OfficeContext) -> Page {
     let name = file.0.to_owned();
     let format = file.1.to_owned();
     let month = context.month().month;
-    let customers = context.customers().await?;
+    let customers = match &*name {
+        "receivables" => context.debtors().await?,
+        _ => context.customers().await?,
+    };
     let has_bills = !matches!(
         &*name,
         "receivables" | "readings" | "tenants" | "example" | "notice" | "notices"

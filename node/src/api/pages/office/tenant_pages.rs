@@ -62,7 +62,7 @@ async fn list(context: OfficeContext) -> Page {
         _ => Vec::new(),
     };
     alerts.retain(|alert| matches!(alert.kind(), Kind::Arrears | Kind::LowBalance));
-    let customers = context.customers().await?;
+    let customers = context.debtors().await?;
     context
         .page(move |context| {
             Some(tenants::list(

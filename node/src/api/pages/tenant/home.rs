@@ -8,7 +8,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_pages::frame::Part;
 use wattle_pages::tenant::Links;
 use wattle_pages::tenant::home::{Home, render};
-use wattle_reports::contracts::running;
+use wattle_reports::contracts::stages;
 use wattle_reports::overview::{Dues, MonthCost};
 use wattle_reports::trading::has_counterparty;
 use wattle_reports::usage::Span;
@@ -70,11 +70,12 @@ pub(in crate::api::pages) async fn page(
         )
     });
     let (kinds, measured, contracts, now) = meters.await?;
-    let contracts = running(
+    let contracts = stages(
         &contracts,
         id,
         DeliveryInterval::containing(now),
         &account.registry,
+        api.genesis.body().utc_offset_minutes,
     );
     let today = account
         .source
@@ -118,15 +119,19 @@ pub(in crate::api::pages) async fn page(
         measured,
         has_solar: kinds.contains(&MeterKind::Generation),
         has_battery: kinds.contains(&MeterKind::Discharge),
-        can_enroll: readings.is_none()
-            && active.iter().any(|point| {
-                !point.enrolled
-                    && point.scheduled.is_none()
-                    && has_counterparty(point, account.settled, &account.registry)
-            }),
         readings: readings.as_ref(),
         answered: &answered,
         contracts: &contracts,
+        traders: Vec::from_iter(
+            active
+                .iter()
+                .copied()
+                .filter(|point| {
+                    readings.is_none()
+                        && has_counterparty(point, account.settled, &account.registry)
+                })
+                .cloned(),
+        ),
         payment_options: account.registry.payment_options(),
         prices: &prices,
         customer: account.customer,

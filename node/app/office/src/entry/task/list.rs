@@ -99,6 +99,23 @@ pub(super) fn list(task: Task<'_>) -> CheckedForm {
     })
 }
 
+/// A list would take a known asset number for that meter, and not for a new one.
+fn check_new_asset(asset: Option<&str>, park: Park<'_>) -> Result<(), String> {
+    let has_it = |id: &MeterId| {
+        let own = park
+            .installed(*id)
+            .and_then(|meter| meter.setup(park.now).asset);
+        asset.is_some() && own.as_deref() == asset
+    };
+    let owner = directory::devices(park).map(|device| device.0).find(has_it);
+    owner.map_or(Ok(()), |id| {
+        Err(tr!(
+            "This asset number belongs to {}.",
+            directory::label(id, park.now, park)
+        ))
+    })
+}
+
 pub(super) fn tenant(task: Task<'_>) -> FormOrChooser {
     let park = task.park;
     let vacant = directory::devices(park).map(|it| it.0).filter(|id| {
@@ -170,6 +187,16 @@ pub(super) fn tenant(task: Task<'_>) -> FormOrChooser {
         let meter = form.required("meter", text)?;
         let typed = |name| form.optional(name, text);
 
+        check_new_asset(typed("asset")?.as_deref(), park)?;
+        let mut known = park.registry.participants.iter();
+        let is_known = known.any(|tenant| tenant.name == name);
+        let second = is_known.then(|| {
+            tr!(
+                "{} is a tenant already. This adds another metering point to its bill.",
+                name
+            )
+        });
+
         let mut cells = vec![
             ("participant", Some(name)),
             ("building", Some(form.required("building", text)?)),
@@ -209,6 +236,7 @@ pub(super) fn tenant(task: Task<'_>) -> FormOrChooser {
         let point = point
             .ok_or_else(|| tr!("This tenant already has a metering point in that building."))?;
         plan.show(tr!("First day"), park.time(point.from));
+        plan.notes.extend(second);
 
         if let Some(meter) = existing {
             tenancy::hand_over(meter, &point, point.from, park, &mut plan);

@@ -3,14 +3,14 @@
 use tr::tr;
 use wattle_files::ratio_text;
 use wattle_formats::browser::unowned_key;
-use wattle_formats::event::Action;
+use wattle_formats::event::{Action, Reading};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::metering::{Amendment, BANDS, FLAT_BAND};
 use wattle_formats::registration::{MeterId, Ratio};
 use wattle_formats::rejection::Rejection;
 use wattle_market::units::WattHours;
 use wattle_reports::bands;
-use wattle_words::moment;
+use wattle_words::{moment, shown};
 
 use super::{FormOrChooser, Task, reason_input, refusal_message};
 use crate::entry::{Form, Input, InputKind, kw, kwh, rejected, text};
@@ -241,7 +241,8 @@ pub(super) fn reading(task: Task<'_>) -> FormOrChooser {
     form.note = Some(tr!("Readings of open months are corrected under Meters."));
 
     let mut inputs = vec![
-        Input::new("at", InputKind::Time, tr!("Time of the reading")).value(task.fields.get("at")),
+        Input::new("at", billed_times(meter, &task), tr!("Time of the reading"))
+            .value(task.fields.get("at")),
         Input::new("register", InputKind::Number, tr!("Total register, kWh"))
             .hint(Some(tr!("As displayed, without the ratio."))),
     ];
@@ -262,6 +263,32 @@ pub(super) fn reading(task: Task<'_>) -> FormOrChooser {
             form.required("reason", text)?,
         )
     })
+}
+
+/// A hand-read meter's billed readings, newest first. Any other meter has one in each interval.
+fn billed_times(meter: MeterId, task: &Task<'_>) -> InputKind {
+    let park = task.park;
+    let installed = park
+        .installed(meter)
+        .filter(|own| own.setup(park.now).periodic);
+    let period = (park.genesis.body().first_interval.minus(1), park.now);
+    let Some(known) = installed.and_then(|_| task.records.registers(meter, period)) else {
+        return InputKind::Time;
+    };
+
+    let billed = known
+        .registers
+        .iter()
+        .rev()
+        .filter(|read| read.interval < known.open_from);
+    let choice = |read: &Reading| {
+        let time = park.time(read.interval.next());
+        (
+            time.replace(' ', "T"),
+            format!("{time} · {}", shown::energy(read.register)),
+        )
+    };
+    InputKind::Choice(billed.map(choice).collect())
 }
 
 /// The input for the key of a meter that a gateway reads.

@@ -158,3 +158,30 @@ fn first_period_that_exceeds_the_utility_bill_is_settled_by_its_opening_date() {
         OverchargeAnswer::NoneFound
     );
 }
+
+#[test]
+fn sheet_of_a_month_that_is_not_over_is_not_taken_for_the_one_before() {
+    let file = format!("2026年11月电费表\n{TABLE}\n");
+    let raised = later_park().upload_sheet(&file, &[]).raised;
+    assert!(
+        raised[0].contains("2026-11, which is not over"),
+        "{raised:?}"
+    );
+}
+
+#[test]
+fn letter_before_a_rooms_number_is_its_building() {
+    let mut office = park();
+    let rows = "房号,租户,上期读数,本期读数\nA101,甲厂,0,1\nB201室,乙厂,0,1\n301,丙厂,0,1";
+    assert_eq!(
+        office
+            .upload_sheet(&format!("{TITLE}\n{rows}\n"), &[])
+            .raised,
+        [""; 0]
+    );
+
+    let desk = office.desk();
+    let points = desk.park().registry.points.iter();
+    let buildings = points.map(|row| wattle_reports::labels::building_name(row.point.building));
+    assert_eq!(Vec::from_iter(buildings), ["A", "B", "1"]);
+}

@@ -200,7 +200,9 @@ fn summary(planned: Planned<'_>) -> Markup {
     counts.extend((!step.registers).then(|| (tr!("New readings"), ready.to_string())));
 
     let signable = Signable::of(reviewed);
-    let amounts = conversion.amounts().filter(|_| !step.registers);
+    // Corrected terms can be all that a sheet changes, so the first step keeps its amounts too.
+    let stated = conversion.amounts();
+    let amounts = stated.as_ref().filter(|_| !step.registers);
     let path = match &amounts {
         None => "",
         Some(_) if needs_utility_bill => "/utility-bill",
@@ -224,7 +226,7 @@ fn summary(planned: Planned<'_>) -> Markup {
     );
 
     html! { section #summary data-continues[step.registers] data-month=(month)
-        data-amounts=[amounts.as_ref().map(SheetAmounts::to_json)] {
+        data-amounts=[stated.as_ref().map(SheetAmounts::to_json)] {
         h2 { (tr!("Sheet for {0}, read at {1}", month, conversion.read_at_text())) }
         (figures(&counts))
         @for doubt in conversion.missing_facts() { (doubts::marked(&doubt, &html! {})) }
