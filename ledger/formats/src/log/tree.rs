@@ -257,11 +257,26 @@ mod tests {
         }
 
         #[test]
+        fn decoded_tree_has_one_hash_for_each_bit_of_its_size(
+            size in 0..MAX_SIZE,
+            surplus in 0..2_u32,
+            leaf: u8,
+        ) {
+            let config = bincode::config::legacy();
+            let hash = leaf_hash(&[leaf]);
+            let edge = vec![hash; (size.count_ones() + surplus) as usize];
+            let bytes = bincode::encode_to_vec((size, &edge), config).unwrap();
+
+            let decoded = bincode::decode_from_slice::<Tree, _>(&bytes, config);
+            let root = (1..edge.len()).fold(hash, |right, _| node_hash(&hash, &right));
+            let expected = (surplus == 0).then_some(if size == 0 { EMPTY_ROOT } else { root });
+            prop_assert_eq!(decoded.ok().map(|(tree, _)| tree.root()), expected);
+        }
+
+        #[test]
         fn any_bytes_decode_without_panic(bytes: Vec<u8>) {
             let config = bincode::config::legacy().with_limit::<4096>();
-            if let Ok((tree, _)) = bincode::decode_from_slice::<Tree, _>(&bytes, config) {
-                tree.root();
-            }
+            let _ = bincode::decode_from_slice::<Tree, _>(&bytes, config);
         }
     }
 }
