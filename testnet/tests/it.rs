@@ -41,6 +41,7 @@ mod released;
 mod replay;
 mod replay_command;
 mod scenarios;
+mod session;
 mod small_park;
 mod strategy;
 mod study;

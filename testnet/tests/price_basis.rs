@@ -5,6 +5,7 @@ use wattle_testnet::park::wait_for;
 
 use crate::founding::{FoundingFixture, starting_with};
 use crate::patience::PATIENCE;
+use crate::session::Session;
 
 const ORDER: &str = "buy 10kWh --at 14:00-15:00 --dry-run --key desk/tenant-1.pem";
 const OFFLINE_DRAFT: &str = "billing draft --export desk/export --policy desk/policy";
@@ -82,26 +83,9 @@ impl Park {
 
     /// Some pages as the holder of a key sees them, by their paths.
     fn pages(&self, key: &str, paths: &[String]) -> Vec<(String, String)> {
-        let get = |url: &str, cookie: &str| {
-            let request = ureq::get(url).header("cookie", cookie).config();
-            request.proxy(None).max_redirects(0).build().call().unwrap()
-        };
         let link = self.done(&format!("open --print --key desk/{key}.pem")).0;
-        let login = get(link.trim(), "");
-        let cookie = login.headers()["set-cookie"].to_str().unwrap();
-        let cookie = cookie.split(';').next().unwrap();
-
-        let page = |path: &String| {
-            let url = format!("{}{path}", self.url);
-            let calculated = || {
-                let page = get(&url, cookie).body_mut().read_to_string()?;
-                Ok((!page.contains("are being calculated")).then_some(page))
-            };
-            (
-                path.clone(),
-                wait_for("the page", PATIENCE, calculated).unwrap(),
-            )
-        };
+        let session = Session::open(link.trim());
+        let page = |path: &String| (path.clone(), session.page(path));
         paths.iter().map(page).collect()
     }
 

@@ -14,6 +14,7 @@ use wattle_testnet::park::wait_for;
 use wattle_words::terminal::width;
 
 use crate::patience::PATIENCE;
+use crate::session::Session;
 use crate::small_park::NODE;
 
 const PROMPT: &str = "demo$ ";
@@ -312,6 +313,45 @@ fn the_readme_works_as_typed_into_the_shell() {
     let commands = type_transcripts(&mut demo, "README.md");
     let chinese = blocks("docs/zh/README.md", "sh")[2..4].concat();
     assert_eq!(Vec::from_iter(chinese.lines()), commands);
+
+    demo.enter("exit");
+    assert!(demo.process.wait().unwrap().success());
+}
+
+#[test]
+fn pages_show_what_a_roof_lost_by_selling_after_dark() {
+    let Some(mut demo) = Demo::shell() else {
+        return;
+    };
+    let buyer = "wattle --key keys/data-centre.pem";
+    let mut run = |command: &str| {
+        let (screen, code) = demo.type_in(command);
+        assert_eq!(code, 0, "{command}\n{screen}");
+        screen
+    };
+    run("wattle sell 400kWh --price 0.50 --at 19:00-20:00");
+    run(&format!("{buyer} buy 400kWh --price 0.80 --at 19:00-20:00"));
+    run("demo advance 22:00");
+
+    let mut pages = |command: &str| {
+        let session = Session::open(run(&format!("{command} open --print 2>/dev/null")).trim());
+        let park = session.page("/");
+        let own = Regex::new(r"/participants/\d+")
+            .unwrap()
+            .find(&park)
+            .unwrap();
+        ["", "/trade", "/energy"].map(|path| session.page(&format!("{}{path}", own.as_str())))
+    };
+    let [home, trade, _] = pages("wattle");
+    let missing = "You sold 400.000 kWh that you did not deliver";
+    assert!(home.contains(missing), "{home}");
+    // The sale brought 400 kWh at 0.65, and the grid replaced them at 0.979911.
+    for part in [missing, "391.96 CNY, against sales of 260.00", "-131.96"] {
+        assert!(trade.contains(part), "{part}: {trade}");
+    }
+    let [_, _, energy] = pages(buyer);
+    let replaced = Regex::new(r"(?s)In a seller.s place.*?<b>(\d+)").unwrap();
+    assert_eq!(&replaced.captures(&energy).unwrap()[1], "400");
 
     demo.enter("exit");
     assert!(demo.process.wait().unwrap().success());

@@ -138,7 +138,10 @@ pub(crate) fn run(
             Some(code) => Some(find(&client, holder, code)?.ok_or_else(|| {
                 Failure::usage(
                     no_match(),
-                    tr!("check the code, and that --url includes the node that issued the invitation"),
+                    tr!(
+                        "check the code, and that --url includes the node that issued the \
+                         invitation"
+                    ),
                 )
             })?),
             None if output.is_json() => None,

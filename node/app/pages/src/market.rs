@@ -3,8 +3,9 @@
 use maud::{Markup, html};
 use tr::tr;
 use wattle_client::api::{Book, ClearedInterval, Level};
-use wattle_market::auction::{Quote, clear};
+use wattle_market::auction::Quote;
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::minimum::{MinimumQuote, clear_with_minimums};
 use wattle_market::units::{Price, WattHours};
 use wattle_words::{moment, shown};
 
@@ -48,16 +49,21 @@ pub struct Auction {
 
 /// The indicative price and volume if the auction closed now.
 fn expected(book: &Book) -> (Option<Price>, WattHours) {
-    let quotes = |levels: &[Level]| -> Vec<Quote<usize>> {
-        let quote = |(key, level): (usize, &Level)| Quote {
-            key,
-            quantity: level.quantity,
-            limit: level.price,
+    let quotes = |levels: &[Level]| {
+        let quote = |(key, level): (usize, &Level)| MinimumQuote {
+            quote: Quote {
+                key,
+                quantity: level.quantity,
+                limit: level.price,
+            },
+            minimum: WattHours::ZERO,
         };
-        levels.iter().enumerate().map(quote).collect()
+        Vec::from_iter(levels.iter().enumerate().map(quote))
     };
-    let clearing = clear(&quotes(&book.offers), &quotes(&book.bids));
-    (clearing.price, clearing.volume)
+    let (offers, bids) = (quotes(&book.offers), quotes(&book.bids));
+    let mut auction = clear_with_minimums(&offers, &bids);
+    auction.clamp_price(&offers, &bids);
+    (auction.clearing.price, auction.clearing.volume)
 }
 
 /// Rounds a price to the four decimals that tariffs have.

@@ -3,6 +3,7 @@
 //! Each form leads to a [review](form_review), which checks it and embeds the actions to sign.
 
 mod automatic;
+mod closed;
 mod contracts;
 mod fields;
 mod open;
@@ -115,7 +116,7 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
     let pool = &account.pool;
     let title = tr!("Trade");
     let Some(point) = account.point(fields).ok().or(account.points.first()) else {
-        let text = tr!("You have no metering point yet. Ask the park's registrar to register one.");
+        let text = tr!("You have no metering point now. Ask the park's registrar to register one.");
         let body =
             html! { (heading(&title, "", html! {})) section { (empty(Icon::Meter, &text)) } };
         return Content { title, body };
@@ -175,7 +176,7 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
                 (order::card(account, point, fields, pool, basis))
                 div.stack {
                     (open::orders(account, id, fields.text("done")))
-                    (open::fills(account, id, &fills, &settled))
+                    (closed::card(account, id, &fills, &settled))
                 }
             }
             (market::outlook(&ahead, account.offset()))

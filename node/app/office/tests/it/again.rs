@@ -278,7 +278,7 @@ fn reimporting_an_outdated_tenant_list_does_not_restore_a_cancelled_move_out() {
 
 #[test]
 fn new_tenant_with_a_known_name_or_asset_number_is_told_who_has_it() {
-    let office = Office::new();
+    let mut office = Office::new();
     let form = |name: &str, asset: &str| {
         format!(
             "form=tenant&name={name}&from=2026-11-20&building=7&connection=20&meter=flat&\
@@ -295,6 +295,11 @@ fn new_tenant_with_a_known_name_or_asset_number_is_told_who_has_it() {
     assert!(refusal.contains("belongs to mill"), "{refusal}");
     let notes = desk.task(&form("mill", "NEW")).notes().join(" ");
     assert!(notes.contains("mill is a tenant already"), "{notes}");
+
+    // The florist's meter starts only later.
+    office.enter(&form("florist", "B200"));
+    let review = office.desk().form(&form("grocer", "b200")).form.review;
+    assert!(review.unwrap().unwrap_err().contains("belongs to florist"));
 }
 
 #[test]

@@ -74,11 +74,12 @@ pub fn history(meter: MeterId, read: &MeterRead<'_>, park: Park<'_>) -> Markup {
         ul.rows { @for (reading, is_open) in read.history().take(5) { li {
             @let at = reading.interval.next();
             div { b { (shown::energy(reading.register)) } span.soft { (park.time(at)) } }
-            @let billed = || fields(meter, at, park).with("form", "reading").address(super::TASK);
-            a.button.secondary.small href=(if is_open { address(meter, at, park) } else { billed() }) {
-                (tr!("Correct"))
-            }
+            @let billed = fields(meter, at, park).with("form", "reading").address(super::TASK);
+            @let form = if is_open { address(meter, at, park) } else { billed };
+            a.button.secondary.small href=(form) { (tr!("Correct")) }
         } } }
+        @let earlier = Fields::default().with("form", "reading").with("meter", meter);
+        a href=(earlier.address(super::TASK)) { (tr!("Correct a billed reading")) }
     } }
 }
 

@@ -42,7 +42,10 @@ pub fn page(
         (saved(fields))
         @if bills.is_pending { (pending()) }
         div.split {
-            div { (account(bills)) (closing(bills, park)) (contact(customer)) (invitation(id, devices)) }
+            div {
+                (account(bills)) (closing(bills, park))
+                (contact(customer)) (invitation(id, devices))
+            }
             div {
                 @for one in disputes.iter().rev() { (disputes::card(one, &tr!("Disputed bill"))) }
                 @for row in points(id, park) { (point(row, park)) }

@@ -31,7 +31,9 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint, pool: &PoolHistor
     html! { section id="automatic" {
         (switch(account, point, pool).form())
         p { @match (point.enrolled, is_on(account, point)) {
-            (true, _) if super::is_paused(point) => (tr!("Automatic trading is paused by your schedule.")),
+            (true, _) if super::is_paused(point) => {
+                (tr!("Automatic trading is paused by your schedule."))
+            },
             (true, _) => (tr!("On. You buy from and sell to your neighbors whenever that beats the \
                  grid's prices.")),
             (false, true) => (tr!("On during the scheduled hours only.")),

@@ -1,24 +1,18 @@
-//! Open orders and fills. The ledger has one order per interval; the page shows time ranges.
-
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+//! Open orders. The ledger has one order per interval; the page shows time ranges.
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_client::api::{OpenOrder, SettledLine, Trade};
+use wattle_client::api::OpenOrder;
 use wattle_formats::event::{OrderChange, OrderId, OrderItem};
-use wattle_market::interval::DeliveryInterval;
-use wattle_market::order::Side;
 use wattle_market::point::PointId;
-use wattle_market::settlement::PointSettlement;
-use wattle_market::units::{Price, WattHours};
+use wattle_market::units::WattHours;
 use wattle_office::plan::order::{amend, cancel, cancel_all};
 use wattle_reports::offers::period_text;
 use wattle_words::shown;
 
 use super::fields::{self, Fields};
 use super::order::{self, headline, plain_kwh, quarter};
-use super::{Account, review_page, shortfall_text};
+use super::{Account, review_page};
 use crate::frame::Content;
 use crate::sign::Sign;
 use crate::ui::{Icon, Tone, badge, empty, notice};
@@ -49,41 +43,6 @@ pub(super) fn orders(account: &Account, point: PointId, done: &str) -> Markup {
         @if let Some(done) = done { (notice(Tone::Good, html! { p role="status" { (done) } })) }
         @if ranges.is_empty() { (empty(Icon::Trade, &tr!("You have no open orders."))) }
         (list(&ranges, |range| range.row(account, &then)))
-    } }
-}
-
-/// The fills of one submission's items on one side. Never empty.
-struct ClosedOrder<'a>(Vec<&'a Trade>);
-
-pub(super) fn fills(
-    account: &Account,
-    point: PointId,
-    trades: &[Trade],
-    settled: &[SettledLine],
-) -> Markup {
-    let mut orders = BTreeMap::<_, Vec<&Trade>>::new();
-    for fill in trades.iter().filter(|fill| fill.point == point) {
-        let order = orders.entry((submission(&fill.order), fill.side as u8));
-        order.or_default().push(fill);
-    }
-    let mut fills = Vec::from_iter(orders.into_values().map(ClosedOrder));
-    fills.sort_by_cached_key(|order| Reverse(order.intervals().last().copied()));
-
-    let settled = settled.iter().filter(|line| line.point == point);
-    let settled =
-        BTreeMap::from_iter(settled.filter_map(|line| Some((line.interval, &line.last()?.line))));
-    let row = |order: &ClosedOrder<'_>| order.row(account, &settled);
-    html! { section id="fills" {
-        h2 { (tr!("Closed orders, last 7 days")) }
-        (list(&fills, row))
-        p.soft {
-            @if fills.is_empty() { (tr!("No order was filled.")) }
-            @else { (tr!("Amounts exclude wheeling.")) }
-            " "
-            a href={ "/participants/" (account.participant) "/energy" } {
-                (tr!("See automatically traded energy"))
-            }
-        }
     } }
 }
 
@@ -126,66 +85,8 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     ))
 }
 
-impl ClosedOrder<'_> {
-    fn intervals(&self) -> BTreeSet<DeliveryInterval> {
-        self.0.iter().map(|fill| fill.interval).collect()
-    }
-
-    /// An item can be filled several times, and was largest before the first.
-    fn ordered(&self) -> WattHours {
-        let mut items = BTreeMap::<&str, i64>::new();
-        for fill in &self.0 {
-            let quantity = items.entry(&fill.order).or_default();
-            *quantity = fill.ordered.0.max(*quantity);
-        }
-        WattHours(items.values().sum())
-    }
-
-    fn row(
-        &self,
-        account: &Account,
-        settled: &BTreeMap<DeliveryInterval, &PointSettlement>,
-    ) -> Markup {
-        let side = self.0[0].side;
-        let ordered = self.ordered();
-        let filled = WattHours(self.0.iter().map(|fill| fill.filled.0).sum());
-        let rest = WattHours(ordered.0 - filled.0);
-        let amounts = self.0.iter().map(|fill| i128::from(fill.amount.0).abs());
-        let amount: i128 = amounts.sum();
-        let intervals = Vec::from_iter(self.intervals());
-
-        let lines = intervals.iter().filter_map(|at| settled.get(at));
-        let lines =
-            Vec::from_iter(lines.filter(|line| side == Side::Sell && line.contracted.0 > 0));
-        let missing_wh: i64 = lines.iter().map(|line| (-line.deviation.0).max(0)).sum();
-        let gains = lines
-            .iter()
-            .map(|line| i128::from(line.credit.0) - i128::from(line.grid_alone.0));
-
-        html! { li {
-            div {
-                b { (headline(side, ordered)) }
-                span.soft { (period_text(intervals[0], intervals[intervals.len() - 1], account.offset())) }
-                @if filled.0 > 0 && filled < ordered { span.soft data-filled=(filled.0) {
-                    (tr!("{0} was filled, and {1} was not.", shown::energy(filled), shown::energy(rest)))
-                } }
-                @if missing_wh > 0 && filled.0 > 0 { span data-shortfall {
-                    (shortfall_text(WattHours(missing_wh.min(filled.0)))) " "
-                    (tr!("Your gain in these intervals is {}.", shown::money(gains.sum())))
-                } }
-            }
-            @if filled.0 == 0 { (badge(Tone::Neutral, &tr!("Lapsed without a fill"))) } @else {
-                div.number {
-                    b { (shown::money(amount)) }
-                    span.soft { (shown::unit_price(Price((amount / i128::from(filled.0)) as i64))) }
-                }
-            }
-        } }
-    }
-}
-
 /// The part of an order's ID that all items of its submission share.
-fn submission(order: &str) -> &str {
+pub(super) fn submission(order: &str) -> &str {
     order.rsplit_once('-').map_or(order, |(event, _)| event)
 }
 
@@ -258,7 +159,7 @@ fn ranges(account: &Account, point: PointId) -> Vec<Range<'_>> {
     ranges
 }
 
-fn list<T>(all: &[T], row: impl Fn(&T) -> Markup) -> Markup {
+pub(super) fn list<T>(all: &[T], row: impl Fn(&T) -> Markup) -> Markup {
     let (first, rest) = all[..all.len().min(ROWS_MAX)].split_at(all.len().min(ROWS_VISIBLE));
     let rows = |part: &[T]| html! { ul.rows.signing { @for one in part { (row(one)) } } };
     html! {

@@ -104,14 +104,15 @@ fn check_new_asset(asset: Option<&str>, park: Park<'_>) -> Result<(), String> {
     let has_it = |id: &MeterId| {
         let own = park
             .installed(*id)
-            .and_then(|meter| meter.setup(park.now).asset);
-        asset.is_some() && own.as_deref() == asset
+            .and_then(|meter| meter.setup(tenancy::LATEST).asset);
+        own.zip(asset)
+            .is_some_and(|(own, asset)| own.eq_ignore_ascii_case(asset))
     };
     let owner = directory::devices(park).map(|device| device.0).find(has_it);
     owner.map_or(Ok(()), |id| {
         Err(tr!(
             "This asset number belongs to {}.",
-            directory::label(id, park.now, park)
+            directory::label(id, tenancy::LATEST, park)
         ))
     })
 }

@@ -84,8 +84,8 @@ fn negative_fee_names_the_box_for_the_power_factor() {
 #[test]
 fn fixed_amount_per_kwh_is_a_surcharge_on_the_tariff_and_a_fee_beside_own_prices() {
     let ignore = ["column:电力管理费=ignore"];
-    let file = "2026年10月电费表\n租户,上月读数,本月读数,电费,电力管理费,应收合计\n\
-        铸件厂,0,5003,4002.4,800.48,4802.88\n面馆,0,2000,1600,320,1920\n";
+    let file = "2026年10月电费表\n租户,上月读数,本月读数,电力管理费,电费\n\
+        铸件厂,0,5003,800.48,4802.88\n面馆,0,2000,320,1920\n";
     let advice = notes(&mut park(), file, &ignore);
     assert!(
         advice.contains("which is 0.16") && advice.contains("Plus a surcharge"),
@@ -96,7 +96,6 @@ fn fixed_amount_per_kwh_is_a_surcharge_on_the_tariff_and_a_fee_beside_own_prices
         铸件厂,0,5003,1,5003,800.48,5803.48\n面馆,0,2000,1,2000,320,2320\n";
     let mut office = park();
     assert!(office.upload_sheet(file, &[]).raised[0].contains("电力管理费"));
-    let notes = notes(&mut office, file, &ignore);
     let uploaded = office.upload_sheet(file, &ignore);
     let compared = office.compare(&uploaded);
     let options = &compared.fee_offer().unwrap().options;
@@ -105,6 +104,9 @@ fn fixed_amount_per_kwh_is_a_surcharge_on_the_tariff_and_a_fee_beside_own_prices
         office.bills("2026-10"),
         ["铸件厂 5,803.48", "面馆 2,320.00"]
     );
+
+    let unexplained = file.replace("5803.48", "6500").replace("2320", "2900");
+    let notes = notes(&mut park(), &unexplained, &ignore);
     assert!(
         notes.contains("lines 3–4") && notes.contains("not imported: 电力管理费"),
         "{notes}"
