@@ -3,7 +3,7 @@
 use wattle_formats::export::CHECKPOINT_BYTES_MAX;
 use wattle_formats::genesis;
 use wattle_formats::log::checkpoint::Checkpoint;
-use wattle_formats::log::note::Note;
+use wattle_formats::log::note::{Note, NoteSignature};
 use wattle_formats::log::policy::Policy;
 use wattle_state::ledger::Ledger;
 
@@ -13,8 +13,9 @@ use crate::reason::reason;
 use crate::start::{Prefix, prefix};
 
 impl SignedCheckpoint<'_> {
-    /// A damaged one fails the form check. One that is sound but belongs to another history is
-    /// listed as not covered, and so are all of them without a `ledger` to name their signers.
+    /// A damaged one fails the form check. One that has a stranger's signature, such as that of an
+    /// unknown witness, or that belongs to another history, is listed as not covered. So are all of
+    /// them without a `ledger` to name their signers.
     pub(crate) fn judge_older(&self, ledger: Option<&Ledger>, findings: &mut Findings) {
         let signers = ledger.map(|ledger| {
             let own = |node| genesis::policy(ledger.genesis(), std::slice::from_ref(node));
@@ -30,34 +31,41 @@ impl SignedCheckpoint<'_> {
                 findings.not_covered.push(path);
                 continue;
             };
-            let Some(older) = self
-                .read_older(&path, signers)
-                .filter(|own| own.size() == size)
-            else {
+            let read = self.read_older(&path, signers);
+            let Some((older, has_stranger)) = read.filter(|(own, _)| own.size() == size) else {
                 let reason = reason!("`{0}` is damaged or has an invalid signature", path);
                 findings.fail(Claim::Form, None, reason);
                 continue;
             };
             let relation = prefix(self.source, size, older.root(), self.checkpoint);
-            if matches!(relation, Prefix::Contradicted(_)) {
+            if has_stranger || matches!(relation, Prefix::Contradicted(_)) {
                 findings.not_covered.push(path);
             }
         }
     }
 
-    /// `None` unless each of its signatures is a valid one by one of the `signers`.
-    fn read_older(&self, path: &str, signers: &[Policy]) -> Option<Checkpoint> {
+    /// The checkpoint, and whether a stranger has signed it too. `None` if it is damaged.
+    fn read_older(&self, path: &str, signers: &[Policy]) -> Option<(Checkpoint, bool)> {
         let bytes = self.source.read(path, CHECKPOINT_BYTES_MAX).ok()??;
         let note = Note::parse(&bytes).ok()?;
-        let verdicts = Vec::from_iter(signers.iter().map(|policy| policy.evaluate(&note)));
+        let keys = Vec::from_iter(signers.iter().flat_map(|policy| {
+            let logs = policy.logs().iter().map(|log| &log.key);
+            logs.chain(policy.witnesses().iter().map(|witness| &witness.key))
+        }));
 
-        let is_unknown = |line| {
-            verdicts
-                .iter()
-                .all(|verdict| verdict.unknown.contains(line))
+        let is_known = |line: &&NoteSignature| keys.iter().any(|key| key.is_named_by(line));
+        let unknown = Vec::from_iter(note.signatures().iter().filter(|line| !is_known(line)));
+        // A changed byte leaves either the name or the ID of a known key.
+        let is_changed = |line: &&NoteSignature| {
+            let mut all = keys.iter();
+            all.any(|key| key.name() == line.name() || key.id() == line.key_id())
         };
-        let is_sound = verdicts.iter().all(|verdict| verdict.bad.is_empty())
-            && !verdicts[0].unknown.iter().any(is_unknown);
-        Checkpoint::parse(note.text()).ok().filter(|_| is_sound)
+        let is_sound = !unknown.iter().any(is_changed)
+            && signers
+                .iter()
+                .all(|policy| policy.evaluate(&note).bad.is_empty());
+
+        let older = Checkpoint::parse(note.text()).ok().filter(|_| is_sound)?;
+        Some((older, !unknown.is_empty()))
     }
 }
