@@ -53,6 +53,8 @@ test("limits and overnight periods are saved, and the switch stops scheduled tra
   await page.fill("#limits [name=bid]", "0.7");
   await submit(page, "#limits button");
   assert.deepEqual(await instruction(), [true, 450_000, 700_000]);
+  const home = await page.request.get(`${url}/participants/${BATTERY}`);
+  assert.match(await home.text(), /自动交易已开启|Automatic trading is on/);
 
   await page.tap("#schedule summary");
   await submit(page, "#schedule button");

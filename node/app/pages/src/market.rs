@@ -352,13 +352,14 @@ mod tests {
         };
         let (price, volume) = expected(&book);
         assert_eq!(volume, WattHours(5_000));
-        assert_eq!(price, Some(Price(550_000)));
+        // The second offer is only partly filled, so its limit is the price.
+        assert_eq!(price, Some(Price(500_000)));
         let auction = Auction {
             book: book.clone(),
             grid: Some(Price(900_000)),
         };
         let page = auctions(&[auction], 480).into_string();
-        assert!(page.contains("5.000 kWh at 0.5500 CNY/kWh"), "{page}");
+        assert!(page.contains("5.000 kWh at 0.5000 CNY/kWh"), "{page}");
         book.bids.clear();
         assert_eq!(expected(&book), (None, WattHours::ZERO));
     }

@@ -78,6 +78,8 @@ pub fn render(page: &Home<'_>) -> Content {
     let customer = &page.customer;
     let links = Links(page.customer.id);
     let legal_name = Some(&*customer.party.legal_name).filter(|name| *name != customer.name);
+    let mode = trading_mode(&page.traders);
+    let subtitle = Vec::from_iter(legal_name.into_iter().chain(mode.as_deref())).join(" · ");
     // The account's card already says what these would.
     let repeated = [Kind::Arrears, Kind::Bill, Kind::LowBalance];
     let alerts = page
@@ -86,7 +88,7 @@ pub fn render(page: &Home<'_>) -> Content {
         .filter(|it| !repeated.contains(&it.kind()));
 
     let body = html! {
-        (heading(&customer.name, legal_name.unwrap_or_default(), html! {}))
+        (heading(&customer.name, &subtitle, html! {}))
         @if page.is_pending { (pending()) }
         div.cards.home {
             (account(page, links))
@@ -124,22 +126,27 @@ fn traded(figures: &[(String, String)], total: &Day) -> Markup {
     } } }
 }
 
-/// Whether the tenant trades automatically, and the stage of each contract.
-fn market(page: &Home<'_>, links: Links) -> Markup {
-    let is_off = |point: &RegisteredPoint| !point.enrolled && point.scheduled.is_none();
-    let can_enroll = page.traders.iter().any(is_off);
-    let mode = match page.traders.iter().any(is_paused) {
-        true => tr!("Automatic trading is paused by your schedule."),
-        false => tr!("Automatic trading is on."),
-    };
-    let mode = (!can_enroll && !page.traders.is_empty()).then_some(mode);
+/// A tenant who does not trade automatically everywhere has the prompt of [`market`] instead.
+fn trading_mode(points: &[RegisteredPoint]) -> Option<String> {
+    if points.iter().any(is_paused) {
+        return Some(tr!("Automatic trading is paused by your schedule."));
+    }
+    let is_on = !points.is_empty() && !points.iter().any(is_off);
+    is_on.then(|| tr!("Automatic trading is on."))
+}
 
+fn is_off(point: &RegisteredPoint) -> bool {
+    !point.enrolled && point.scheduled.is_none()
+}
+
+/// The stage of each contract, and the prompt to trade automatically.
+fn market(page: &Home<'_>, links: Links) -> Markup {
     html! {
-        @if mode.is_some() || !page.contracts.is_empty() { section id="market" {
-            (card_head(&tr!("Trade"), &links.page("trade"), &tr!("Details")))
-            @for text in mode.iter().chain(page.contracts) { p { (one_line(text)) } }
+        @if !page.contracts.is_empty() { section id="market" {
+            (card_head(&tr!("Solar contracts"), &links.page("trade"), &tr!("Details")))
+            @for text in page.contracts { p { (one_line(text)) } }
         } }
-        @if can_enroll { section.prompt id="enroll" {
+        @if page.traders.iter().any(is_off) { section.prompt id="enroll" {
             (icon(Icon::Trade))
             div { h2 { (tr!("Save with automatic trading")) } }
             a.button href=(links.page("trade")) { (tr!("Set up")) }
