@@ -190,7 +190,7 @@ test("a solar contract is proposed, accepted and ended", async () => {
 
   const home = async () => {
     await seller.goto(`${url}/participants/${BATTERY}`);
-    return seller.textContent("#market");
+    return seller.textContent("#trading details[open]");
   };
   assert.match(await home(), /等待买方接受/);
   assert.doesNotMatch(await home(), /[a-z]+ [a-z]+ [a-z]+/);

@@ -186,7 +186,10 @@ fn month(
                 now.plus(ORDER_HORIZON_INTERVALS),
             )?
             .len(),
-        contracts: contracts::stages(&contracts, tenant, now, registry, park.offset()),
+        contracts: contracts::stages(&contracts, tenant, now, registry, park.offset())
+            .into_iter()
+            .map(|stage| stage.text)
+            .collect(),
         total,
     })
 }

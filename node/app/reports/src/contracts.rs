@@ -62,14 +62,23 @@ pub fn fields(
     fields
 }
 
-/// One sentence for each of a participant's deliveries that has not ended, with its next date.
+/// A contract's delivery to one buyer.
+#[derive(Debug)]
+pub struct ContractStage {
+    /// Its terms and its next date.
+    pub text: String,
+    /// Whether it runs, and for more than five further weeks.
+    pub is_steady: bool,
+}
+
+/// Each of a participant's deliveries that has not ended.
 pub fn stages(
     contracts: &[SupplyContract],
     participant: ParticipantId,
     now: DeliveryInterval,
     registry: &Registry,
     offset: i16,
-) -> Vec<String> {
+) -> Vec<ContractStage> {
     let sentence = |contract: &SupplyContract, buyer: PointId, share: &SupplyShare| {
         let (seller, plant_until) = registry.holder(contract.offer.plant)?;
         let (buyer, buyer_until) = registry.holder(buyer)?;
@@ -104,7 +113,11 @@ pub fn stages(
         };
         [seller, buyer]
             .contains(&participant)
-            .then(|| tr!("{0}. {1}", terms, stage))
+            .then(|| ContractStage {
+                text: tr!("{0}. {1}", terms, stage),
+                is_steady: start.is_some_and(|start| start <= now)
+                    && now.plus(5 * DeliveryInterval::PER_WEEK) < until,
+            })
     };
     let all = contracts.iter().flat_map(|contract| {
         let shares = contract.offer.buyers.iter().zip(&contract.shares);

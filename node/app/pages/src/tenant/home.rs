@@ -11,6 +11,7 @@ use wattle_market::units::{Money, Price};
 use wattle_reports::account::Customer;
 use wattle_reports::alerts::{Alert, Credit, Kind};
 use wattle_reports::balance::AccountSummary;
+use wattle_reports::contracts::ContractStage;
 use wattle_reports::daily::Measure;
 use wattle_reports::footprint::Footprint;
 use wattle_reports::invoice::{Bill, BillChange};
@@ -65,8 +66,8 @@ pub struct Home<'a> {
     pub readings: Option<&'a HandReadings>,
     /// The disputes that the office has recently answered.
     pub answered: &'a [DisputeThread],
-    /// One sentence for each solar contract that has not ended.
-    pub contracts: &'a [String],
+    /// The solar contracts that have not ended.
+    pub contracts: &'a [ContractStage],
     /// The merchant code and the office's phone number.
     pub payment_options: PaymentOptions,
     /// The retail price in each of today's intervals.
@@ -106,7 +107,11 @@ pub fn render(page: &Home<'_>) -> Content {
             }
         } }
         (crate::alerts::tenant(&alerts.cloned().collect::<Vec<_>>()))
-        (market(page, links))
+        @if page.traders.iter().any(is_off) { section.prompt id="enroll" {
+            (icon(Icon::Trade))
+            div { h2 { (tr!("Save with automatic trading")) } }
+            a.button href=(links.page("trade")) { (tr!("Set up")) }
+        } }
     };
     content(tr!("Home"), &body)
 }
@@ -115,18 +120,24 @@ fn facts(rows: &[(String, String)]) -> Markup {
     html! { dl.facts { @for (label, value) in rows { dt { (label) } dd { (value) } } } }
 }
 
-/// What was traded, if anything was.
-fn traded(figures: &[(String, String)], total: &Day) -> Markup {
-    html! { @if !figures.is_empty() { div.savings id="trading" {
+/// What was traded, if anything was. Contracts are unfolded while one is about to change.
+fn traded(figures: &[(String, String)], total: &Day, contracts: &[ContractStage]) -> Markup {
+    let remark = trading::remark(total).filter(|_| !figures.is_empty());
+    let texts = contracts.iter().map(|stage| &stage.text).chain(&remark);
+    let is_changing = contracts.iter().any(|stage| !stage.is_steady);
+
+    html! { @if !figures.is_empty() || !contracts.is_empty() { div.savings id="trading" {
         (facts(figures))
         @if total.shortfall.0 > 0 { p data-shortfall { (shortfall_text(total.shortfall)) } }
-        @if let Some(remark) = trading::remark(total) {
-            details { summary { (tr!("Details")) } p.soft { (one_line(&remark)) } }
-        }
+        @if remark.is_some() || !contracts.is_empty() { details open[is_changing] {
+            summary { @if contracts.is_empty() { (tr!("Details")) }
+                @else { (tr!("Solar contracts")) } }
+            @for text in texts { p.soft { (one_line(text)) } }
+        } }
     } } }
 }
 
-/// A tenant who does not trade automatically everywhere has the prompt of [`market`] instead.
+/// A tenant who does not trade automatically everywhere is prompted to instead.
 fn trading_mode(points: &[RegisteredPoint]) -> Option<String> {
     if points.iter().any(is_paused) {
         return Some(tr!("Automatic trading is paused by your schedule."));
@@ -137,21 +148,6 @@ fn trading_mode(points: &[RegisteredPoint]) -> Option<String> {
 
 fn is_off(point: &RegisteredPoint) -> bool {
     !point.enrolled && point.scheduled.is_none()
-}
-
-/// The stage of each contract, and the prompt to trade automatically.
-fn market(page: &Home<'_>, links: Links) -> Markup {
-    html! {
-        @if !page.contracts.is_empty() { section id="market" {
-            (card_head(&tr!("Solar contracts"), &links.page("trade"), &tr!("Details")))
-            @for text in page.contracts { p { (one_line(text)) } }
-        } }
-        @if page.traders.iter().any(is_off) { section.prompt id="enroll" {
-            (icon(Icon::Trade))
-            div { h2 { (tr!("Save with automatic trading")) } }
-            a.button href=(links.page("trade")) { (tr!("Set up")) }
-        } }
-    }
 }
 
 /// How the last bill changed, and what the tenant can do about the next. Hand-read meters have not
@@ -188,7 +184,11 @@ fn last_bill(page: &Home<'_>, links: Links) -> Markup {
             (facts(&hours))
         }
         @if is_untimed { p.soft { (tr!("Your meter does not record the hours.")) } }
-        @if let Some(Some(bill)) = hand_read { (traded(&bill.trading_figures(), &bill.usage())) }
+        @match hand_read {
+            Some(Some(bill)) => (traded(&bill.trading_figures(), &bill.usage(), page.contracts)),
+            Some(None) => (traded(&[], &Day::default(), page.contracts)),
+            None => {}
+        }
     } }
 }
 
@@ -335,7 +335,7 @@ fn month(page: &Home<'_>, links: Links) -> Markup {
             (facts(&parts))
             @if let Some(text) = footprint.and_then(|it| it.purposes()) { p.soft { (text) } }
         } }
-        (traded(&trades, &total.day))
+        (traded(&trades, &total.day, page.contracts))
         @if let Some(battery) = page.month.battery { dl.facts.savings {
             dt { (tr!("Battery savings")) } dd { (shown::amount(battery.money)) }
         } }
