@@ -76,6 +76,22 @@ impl Notes {
         notes
     }
 
+    /// Counts a number format with a period or without tax as a note, whichever cells have it.
+    pub(crate) fn add_formats(&mut self, formats: Vec<String>) {
+        for format in formats
+            .into_iter()
+            .filter(|format| format.len() <= NOTE_BYTES_MAX)
+        {
+            let is_money = format.contains(['元', '¥', '￥']) || format.contains("/年");
+            if is_before_tax(&format) {
+                self.statements.push(format);
+            } else if is_money && months(&format).is_some() {
+                self.statements
+                    .push(tr!("fees in the format {}", format.trim()));
+            }
+        }
+    }
+
     /// The statements whose subject may be this column.
     fn about(&self, header: &str) -> impl Iterator<Item = &str> {
         let all = self.statements.iter().map(String::as_str);

@@ -191,6 +191,7 @@ pub(crate) fn with_body<T>(
             let rows = list::rows(table)?;
             let mut body = body(&rows, fields, options, how)?;
             body.usual_sign = table.usual_sign();
+            body.notes.add_formats(table.number_formats()?);
             body.drop_margin(&rows, matches!(table, Table::Sheet(_)), fields, options);
             read(body)
         },

@@ -278,7 +278,8 @@ pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<BillingSheet, FileErr
         sheet.month_of_year = titled.map(|own| own.month);
 
         let rows = header.meter_rows(&cells.rows);
-        let notes = Notes::of(header.outside(&cells.rows).flat_map(|row| &row.cells));
+        let mut notes = Notes::of(header.outside(&cells.rows).flat_map(|row| &row.cells));
+        notes.add_formats(table.number_formats()?);
         sheet.columns = columns(&cells.rows, &header, &rows, &notes, options)?;
         sheet.notes = notes.unit.into_iter().chain(notes.statements).collect();
 

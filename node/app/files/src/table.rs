@@ -24,6 +24,11 @@ pub(crate) trait Rows {
 
     /// The numbers of the rows that the workbook hides.
     fn hidden(&self) -> Result<BTreeSet<u64>, FileError>;
+
+    /// The number formats that an XLSX workbook defines, which can show a unit beside a number.
+    fn number_formats(&self) -> Result<Vec<String>, FileError> {
+        Ok(Vec::new())
+    }
 }
 
 /// The trimmed text of a cell, or nothing if the row ends before it.
@@ -73,6 +78,13 @@ impl<'a> Table<'a> {
         match self {
             Table::Lines { .. } => Ok(BTreeSet::new()),
             Table::Sheet(sheet) => sheet.hidden(),
+        }
+    }
+
+    pub(crate) fn number_formats(&self) -> Result<Vec<String>, FileError> {
+        match self {
+            Table::Sheet(sheet) => sheet.number_formats(),
+            Table::Lines { .. } => Ok(Vec::new()),
         }
     }
 

@@ -153,6 +153,13 @@ impl Rows for Workbook<'_> {
         rows.flush().map(drop)
     }
 
+    fn number_formats(&self) -> Result<Vec<String>, FileError> {
+        match self.format {
+            Format::Xlsx(_) => Parts::open(self.bytes)?.number_formats(),
+            Format::Xls(_) => Ok(Vec::new()),
+        }
+    }
+
     fn hidden(&self) -> Result<BTreeSet<u64>, FileError> {
         let index = |all: &[Sheet]| {
             all.iter()

@@ -394,3 +394,29 @@ fn note_about_fees_leaves_the_price_as_it_is() {
         );
     }
 }
+
+#[test]
+fn unit_that_only_a_number_format_shows_is_a_qualifier() {
+    for (format, fee) in [
+        ("0&quot;元/年&quot;", 200.0),
+        ("yyyy&quot;年&quot;m&quot;月&quot;", 2400.0),
+    ] {
+        let plain = xlsx(
+            &[["租户", "表底(kWh)", "固定费用"], ["甲厂", "5", "2400"]],
+            &[],
+        );
+        let tag = format!("<numFmt numFmtId=\"176\" formatCode=\"{format}\"/>");
+        let bytes = edited(
+            &plain,
+            "</styleSheet>",
+            &format!("<numFmts>{tag}</numFmts></styleSheet>"),
+        );
+
+        let (_, sheet) = answered(|options| billing_sheet(&bytes, options));
+        let stated = sheet.rows[0].get(SheetRole::Fee).unwrap();
+        let (_, list) = answered(|options| wattle_files::records(&bytes, &FIELDS, options));
+        for text in [stated, &list.rows[0].cells[2]] {
+            assert_eq!(outcome(text, "", 1.0), Outcome::Number(fee), "{format}");
+        }
+    }
+}

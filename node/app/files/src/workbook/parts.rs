@@ -1,4 +1,5 @@
-//! What calamine does not report of an XLSX workbook: hidden rows, and a pending calculation.
+//! What calamine does not report of an XLSX workbook: hidden rows, number formats and a pending
+//! calculation.
 
 use std::collections::BTreeSet;
 use std::io::{BufReader, Cursor};
@@ -66,6 +67,21 @@ impl<'a> Parts<'a> {
             is_true(&attribute(row, "hidden")?).then_some(number)
         })?;
         Ok(hidden.into_iter().collect())
+    }
+
+    /// The workbook's own number formats, such as `0 元/年`. It need not have any styles.
+    pub(super) fn number_formats(&mut self) -> Result<Vec<String>, FileError> {
+        let part = format!("{}styles.xml", self.directory);
+        if find(&self.archive, &part).is_none() {
+            return Ok(Vec::new());
+        }
+        elements(&mut self.archive, &part, "numFmt", |format| {
+            Some(
+                attribute(format, "formatCode")?
+                    .replace("&quot;", " ")
+                    .replace('\\', ""),
+            )
+        })
     }
 
     /// An attribute of each of the main part's elements with this name.
