@@ -392,7 +392,13 @@ impl Judgment {
         };
 
         let losses = balance.losses();
-        let lowest = Estimate::exact(losses.value - balance.unknown - losses.margin_to_clear());
+        // Beside unusual losses, an export of zero that no bill confirms may be a stuck register.
+        let is_zero = |flow: GridFlow| flow.is_from_main && flow.energy.value == 0;
+        let may_be_stuck = self.exports.is_none()
+            && balance.exported.is_some_and(is_zero)
+            && losses.share_of(balance.supply).value > *LIMITS.losses_bp.end();
+        let unknown = balance.unknown + balance.delivered.value * i128::from(may_be_stuck);
+        let lowest = Estimate::exact(losses.value - unknown - losses.margin_to_clear());
         let flows = [
             (Some(balance.imported), &self.imports),
             (balance.exported, &self.exports),

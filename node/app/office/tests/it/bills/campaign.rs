@@ -354,6 +354,15 @@ fn first_honest(has_property: fn(&Park) -> bool) -> Vec<Outcome> {
 }
 
 #[test]
+fn a_stuck_export_register_that_no_bill_confirms_clears_nobody() {
+    // Its inflated registers hide in losses of 15%, and its utility bill has no export.
+    let seed = 42_829_567;
+    let months = run(seed, &Park::draw(seed, StuckExport, false));
+    assert!(months.iter().all(|month| month.worst > 0.05));
+    assert!(!months.is_empty() && !months.iter().any(Outcome::is_cleared));
+}
+
+#[test]
 fn a_first_month_without_a_reading_accuses_nobody() {
     let months = first_honest(|park| {
         let mut tenants = park.truth.tenants.iter();
