@@ -1,14 +1,13 @@
 //! `wattle log tail`: the newest entries of a node's ledger, of an export or of a view.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{LogLine, LogPage};
-use wattle_client::{Client, ClientError, retrying};
+use wattle_client::{Client, ClientError};
 use wattle_formats::holders::Holders;
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_market::interval::DeliveryInterval;
@@ -132,8 +131,12 @@ pub(super) fn run(
         _ => None,
     };
     let client = park.private_client(key);
-    if let Some(tenant) = tenant.filter(|_| !args.follow) {
-        return read_own_view(&client, tenant, args, settings, output);
+    if tenant.is_some() {
+        let text = tr!(
+            "These lines are not verified. To verify them, save your view with `wattle log view \
+             --download --out FILE`, and read it with --export."
+        );
+        inform!("{text}");
     }
 
     let log = NodeLog {
@@ -169,29 +172,6 @@ pub(super) fn run(
         selection.print(usize::from(next < end), output)?;
     }
     Ok(())
-}
-
-/// Downloads a tenant's view of the sealed entries, and reads it like an export.
-fn read_own_view(
-    client: &Client,
-    tenant: ParticipantId,
-    args: &TailArgs,
-    settings: &Settings,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    let path = settings
-        .data_dir()?
-        .join(format!("view-{}.zip", std::process::id()));
-    let mut file = File::create(&path).map_err(|error| Failure::file("write", &path, &error))?;
-    let downloaded = client.view(tenant, &mut file);
-    drop(file);
-
-    let retry = tr!("try again in a minute, because a new tenant has no sealed entries yet");
-    let result = downloaded
-        .map_err(|error| Failure::from(error).with_next(retry))
-        .and_then(|_| read_export(&path, args, settings, output));
-    drop(retrying::remove_file(&path));
-    result
 }
 
 fn language() -> &'static str {
