@@ -290,9 +290,14 @@ impl EventLoop {
             Message::Submit { event, waiter } => {
                 self.last_client += 1;
                 let client = ClientId(self.last_client);
+                let input = Input::Submit {
+                    client,
+                    event,
+                    wants_receipt: waiter.wants_receipt,
+                };
                 self.waiters.insert(client, waiter);
                 self.counters.submissions += 1;
-                self.handle(Input::Submit { client, event }, round);
+                self.handle(input, round);
             }
             Message::Query(query) => round.queries.push(query),
             Message::Evidence(gift) => round.gifts.push(*gift),

@@ -61,7 +61,9 @@ pub use declarations::{Declaration, Declarations};
 pub use draft::{
     Draft, DraftBill, DraftMonth, DraftResponse, DraftShare, Flag, FlagKind, Position, PriceName,
 };
-pub use event::{EventOutcome, EventPending, EventReceipts, EventState, ItemOutcome, KeyStatus};
+pub use event::{
+    EventOutcome, EventPending, EventReceipts, EventState, ItemOutcome, KeyStatus, NO_RECEIPT,
+};
 pub use evidence::{
     EvidenceCounts, EvidenceGiven, EvidenceHead, EvidenceItem, EvidenceList, EvidencePlace,
     EvidenceSubject, GivenOutcome,

@@ -191,6 +191,18 @@ impl Client {
     /// [`ClientError::Refused`] if the event is rejected without being recorded. Rejected items of
     /// a recorded event are reported in the outcome.
     pub fn submit(&self, event: &SignedEvent, wait: Duration) -> Result<Outcome, ClientError> {
+        self.submit_once(event, wait, true)
+    }
+
+    /// Like [`Client::submit`], with a receipt only if one is wanted.
+    pub(crate) fn submit_once(
+        &self,
+        event: &SignedEvent,
+        wait: Duration,
+        wants_receipt: bool,
+    ) -> Result<Outcome, ClientError> {
+        let (name, value) = crate::api::NO_RECEIPT;
+        let headers = Vec::from_iter((!wants_receipt).then(|| (name, value.to_owned())));
         let start = Instant::now();
         loop {
             let left = wait.saturating_sub(start.elapsed());
@@ -200,7 +212,7 @@ impl Client {
                 202 => response.json().map(Outcome::Pending),
                 _ => response.json().map(Outcome::Committed),
             };
-            let outcome = self.post(&target, false, event.bytes(), hold, parse)?;
+            let outcome = self.post_with(&target, &headers, event.bytes(), hold, parse)?;
             let over = start.elapsed() >= wait;
             if over || matches!(outcome, Outcome::Committed(_)) {
                 return Ok(outcome);
@@ -208,16 +220,17 @@ impl Client {
         }
     }
 
-    /// Like [`Client::submit`], but retries during an outage until `wait` has passed.
+    /// The same, but it retries during an outage until `wait` has passed.
     pub(crate) fn submit_with_retry(
         &self,
         event: &SignedEvent,
         wait: Duration,
+        wants_receipt: bool,
     ) -> Result<Outcome, ClientError> {
         let start = Instant::now();
         loop {
             let left = wait.saturating_sub(start.elapsed());
-            match self.submit(event, left) {
+            match self.submit_once(event, left, wants_receipt) {
                 Err(error) if error.is_outage() && left > PAUSE => std::thread::sleep(PAUSE),
                 result => return result,
             }

@@ -123,7 +123,7 @@ impl SendError {
 }
 
 impl<'a> Sender<'a> {
-    /// A sender that waits ten seconds for an outcome and keeps no receipts.
+    /// A sender that waits ten seconds for an outcome and asks for no receipts.
     pub fn new(client: &'a Client, outbox: &'a Outbox, park: Hash) -> Sender<'a> {
         client.follow_restores(park, &outbox.folder);
         Sender {
@@ -447,15 +447,15 @@ impl<'a> Sender<'a> {
     /// retries for the rest of `patience`.
     fn attempt(&self, event: &SignedEvent) -> Result<EventOutcome, SendError> {
         let start = Instant::now();
-        let first = self
-            .client
-            .submit(event, self.patience.min(FIRST_ATTEMPT_TIMEOUT));
+        let wants_receipt = self.receipts.is_some();
+        let wait = self.patience.min(FIRST_ATTEMPT_TIMEOUT);
+        let first = self.client.submit_once(event, wait, wants_receipt);
         self.keep_receipt(event, &first)?;
         let left = self.patience.saturating_sub(start.elapsed());
         let last = match first {
             Ok(Outcome::Pending(_)) | Err(ClientError::NoQuorum { .. }) if !left.is_zero() => {
                 self.report_progress(&Progress::Slow(event));
-                let second = self.client.submit_with_retry(event, left);
+                let second = self.client.submit_with_retry(event, left, wants_receipt);
                 self.keep_receipt(event, &second)?;
                 second
             }

@@ -43,8 +43,14 @@ impl Replica {
         self.ledger.check_ahead(events.iter().map(|event| &**event));
     }
 
-    /// Answers a submission immediately, or issues a receipt and answers once the event is applied.
-    pub(crate) fn on_submit(&mut self, now: Timestamp, client: ClientId, bytes: &[u8]) {
+    /// Answers a submission immediately, or stores its event and answers once the event is applied.
+    pub(crate) fn on_submit(
+        &mut self,
+        now: Timestamp,
+        client: ClientId,
+        bytes: &[u8],
+        wants_receipt: bool,
+    ) {
         let event = match self.ledger.parse_event(bytes) {
             Ok(event) => event,
             Err(_) if is_newer(bytes) => {
@@ -62,16 +68,16 @@ impl Replica {
             if let Err(response) = self.check_admission(now, &event) {
                 return self.outbox.reply(client, response);
             }
-            self.promise(now, &event);
+            self.promise(&event);
         }
         if !self.pending.wait(&hash, client) {
             return self.outbox.reply(client, Response::Busy);
         }
-        let receipt = self.own_receipt(now, &event);
+        let receipt = wants_receipt.then(|| self.own_receipt(now, &event));
         self.outbox.push(Output::Promise { client, receipt });
     }
 
-    /// This node's receipt for a pending event. Signs one if an older release stored none.
+    /// This node's receipt for a pending event. It is signed and stored on the first request.
     fn own_receipt(&mut self, now: Timestamp, event: &SignedEvent) -> Vec<u8> {
         let first = self.pending.receipts(&event.hash()).first();
         if let Some(own) = first.filter(|receipt| receipt.body().node == self.node) {
@@ -79,6 +85,10 @@ impl Replica {
         }
         let receipt = self.sign_receipt(now, event);
         let bytes = receipt.bytes().to_vec();
+        self.outbox.persist(WriteBatch {
+            receipts_added: vec![stored_receipt(&receipt)],
+            ..WriteBatch::default()
+        });
         self.pending.keep(receipt, self.node);
         bytes
     }
@@ -115,19 +125,15 @@ impl Replica {
         }
     }
 
-    fn promise(&mut self, now: Timestamp, event: &SignedEvent) {
+    fn promise(&mut self, event: &SignedEvent) {
         let stored = PendingEvent {
             event: event.bytes().to_vec(),
         };
-        let receipt = self.sign_receipt(now, event);
-        let write = WriteBatch {
+        self.outbox.persist(WriteBatch {
             pending_added: vec![stored],
-            receipts_added: vec![stored_receipt(&receipt)],
             ..WriteBatch::default()
-        };
-        self.outbox.persist(write);
+        });
         self.pending.insert(event.clone());
-        self.pending.keep(receipt, self.node);
         match self.leader() {
             Some(leader) if leader == self.node => self.queue.insert(event),
             Some(leader) => {

@@ -25,6 +25,8 @@ pub enum Input {
         client: ClientId,
         /// Body and signature.
         event: Vec<u8>,
+        /// Whether the client keeps a receipt. Signing one is a large part of a commit's cost.
+        wants_receipt: bool,
     },
     /// The snapshot of the last [`crate::output::Output::Snapshot`] is durable.
     SnapshotStored {

@@ -63,8 +63,8 @@ pub enum Output {
     Promise {
         /// The client of an earlier submission, which still waits for the answer.
         client: ClientId,
-        /// The receipt: body and signature.
-        receipt: Vec<u8>,
+        /// The receipt's body and signature, if the client wants one.
+        receipt: Option<Vec<u8>>,
     },
     /// Answer a client.
     Reply {

@@ -1,4 +1,4 @@
-//! Pending events, which this node has accepted and promised, by receipt, to get recorded.
+//! Pending events, which this node has accepted and promised to get recorded.
 //!
 //! An event is persisted before it is forwarded, and is resent to each new leader until it is
 //! applied or permanently rejected.

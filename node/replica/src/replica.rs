@@ -270,7 +270,11 @@ impl Replica {
                     self.consensus.unreachable(peer);
                 }
             }
-            Input::Submit { client, event } => self.on_submit(now, client, &event),
+            Input::Submit {
+                client,
+                event,
+                wants_receipt,
+            } => self.on_submit(now, client, &event, wants_receipt),
             Input::SnapshotStored { index } => self.on_snapshot_stored(now, index),
             Input::ClientGone { client } => self.on_client_gone(client),
             Input::Introduced { registration } => self.on_introduced(&registration),

@@ -11,7 +11,9 @@ use axum::extract::{RawQuery, Request, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use std::time::Duration;
-use wattle_client::api::{EventOutcome, EventPending, EventReceipts, EventState, Extent};
+use wattle_client::api::{
+    EventOutcome, EventPending, EventReceipts, EventState, Extent, NO_RECEIPT,
+};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::SignedEvent;
 use wattle_formats::event::event_hash;
@@ -36,6 +38,9 @@ pub(super) async fn submit(
     let wait = parameters
         .optional("wait_ms")?
         .map_or(Duration::ZERO, Duration::from_millis);
+    let (name, value) = NO_RECEIPT;
+    let preference = request.headers().get(name);
+    let wants_receipt = preference.is_none_or(|preference| preference != value);
     let bytes = body::read(request, EVENT_BYTES_MAX).await?;
     let bytes = bytes.ok_or(Rejection::EventTooLarge)?;
     let is_order =
@@ -49,18 +54,19 @@ pub(super) async fn submit(
             detail,
         ));
     }
-    let submission = api
-        .handle
-        .submit(bytes.clone())
-        .map_err(|error| match error {
-            SubmitError::Busy => busy(),
-            SubmitError::Closed(_) => Failure::stopping(),
-        })?;
-    let (receipt, answer) = submission.outcome(wait.min(WAIT_MAX)).await;
-    let receipt = receipt.map(|receipt| hex::encode(&receipt));
+    let submission =
+        api.handle
+            .submit(bytes.clone(), wants_receipt)
+            .map_err(|error| match error {
+                SubmitError::Busy => busy(),
+                SubmitError::Closed(_) => Failure::stopping(),
+            })?;
+    let (promise, answer) = submission.outcome(wait.min(WAIT_MAX)).await;
+    let receipt = promise.as_ref().and_then(|promise| promise.0.as_deref());
+    let receipt = receipt.map(hex::encode);
     match answer {
-        None if receipt.is_none() => Err(Failure::stopping()),
-        // An event with a receipt survives a restart, so it is still pending.
+        None if promise.is_none() => Err(Failure::stopping()),
+        // A promised event survives a restart, so it is still pending.
         None => {
             let event = event_hash(&bytes);
             let pending = EventPending { event, receipt };

@@ -138,7 +138,7 @@ fn submit() -> Operation {
         "Submit a signed event",
         "The event is signed, so the request needs no signature. Submission is idempotent: \
          resending the same bytes to any node applies the event once and returns the same \
-         result.",
+         result. With the header `Prefer: return=minimal`, the node signs no receipt.",
     )
     .optional_query::<u64>(
         "wait_ms",

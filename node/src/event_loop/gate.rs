@@ -63,37 +63,42 @@ pub(super) struct SubmittedEvidence {
     pub(super) reply: oneshot::Sender<Result<StoreOutcome, Rejection>>,
 }
 
+/// The confirmation that an event is stored, with the receipt if the client wants one.
+#[derive(Debug)]
+pub(crate) struct Promised(pub(crate) Option<Vec<u8>>);
+
 /// A client's end of a submission.
 #[derive(Debug)]
 pub struct Submission {
-    receipt: oneshot::Receiver<Vec<u8>>,
+    promise: oneshot::Receiver<Promised>,
     answer: oneshot::Receiver<(Response, Extent)>,
 }
 
 impl Submission {
-    /// The receipt, if one was issued, and the response, if it arrives within `wait`. Both are
-    /// missing only at a shutdown. A receipt alone does not wake the task before that time.
+    /// The promise, if one was made, and the response, if it arrives within `wait`. Both are
+    /// missing only at a shutdown. A promise alone does not wake the task before that time.
     pub(crate) async fn outcome(
         mut self,
         wait: Duration,
-    ) -> (Option<Vec<u8>>, Option<(Response, Extent)>) {
+    ) -> (Option<Promised>, Option<(Response, Extent)>) {
         let timely = tokio::time::timeout(wait, &mut self.answer).await;
-        let receipt = self.receipt.await.ok();
+        let promise = self.promise.await.ok();
         let answer = timely.map_or_else(|_| self.answer.try_recv().ok(), Result::ok);
-        (receipt, answer)
+        (promise, answer)
     }
 }
 
 /// The loop's end of a submission. The client may have disconnected, so sending can fail.
 pub(super) struct Waiter {
-    receipt: Option<oneshot::Sender<Vec<u8>>>,
+    pub(super) wants_receipt: bool,
+    promise: Option<oneshot::Sender<Promised>>,
     answer: oneshot::Sender<(Response, Extent)>,
 }
 
 impl Waiter {
-    pub(super) fn promise(&mut self, receipt: Vec<u8>) {
-        if let Some(sender) = self.receipt.take() {
-            let _ = sender.send(receipt);
+    pub(super) fn promise(&mut self, receipt: Option<Vec<u8>>) {
+        if let Some(sender) = self.promise.take() {
+            let _ = sender.send(Promised(receipt));
         }
     }
 
@@ -274,18 +279,19 @@ impl Handle {
     ///
     /// # Errors
     /// [`SubmitError`].
-    pub fn submit(&self, event: Vec<u8>) -> Result<Submission, SubmitError> {
+    pub fn submit(&self, event: Vec<u8>, wants_receipt: bool) -> Result<Submission, SubmitError> {
         let place = Arc::clone(&self.submissions);
         let place = place.try_acquire_owned().map_err(|_| SubmitError::Busy)?;
-        let (receipt_sender, receipt) = oneshot::channel();
+        let (promise_sender, promise) = oneshot::channel();
         let (answer_sender, answer) = oneshot::channel();
         let waiter = Waiter {
-            receipt: Some(receipt_sender),
+            wants_receipt,
+            promise: Some(promise_sender),
             answer: answer_sender,
         };
 
         self.put(Message::Submit { event, waiter }, place)?;
-        Ok(Submission { receipt, answer })
+        Ok(Submission { promise, answer })
     }
 
     /// Runs a query on the node's state between two rounds. It blocks the event loop, so it should
@@ -365,24 +371,24 @@ mod tests {
         }
         let mut submissions: Vec<Submission> = Vec::new();
         for _ in 0..SUBMIT_CAPACITY {
-            submissions.push(handle.submit(vec![2]).unwrap());
+            submissions.push(handle.submit(vec![2], true).unwrap());
         }
-        assert_eq!(handle.submit(vec![2]).unwrap_err(), SubmitError::Busy);
+        assert_eq!(handle.submit(vec![2], true).unwrap_err(), SubmitError::Busy);
         handle.unreachable(NodeId(2));
 
         let mut taken = 0;
         while let Some(message) = receiver.next() {
             taken += 1;
             if let Message::Submit { mut waiter, .. } = message {
-                waiter.promise(Vec::new());
+                waiter.promise(None);
                 waiter.answer(Response::Busy, Extent::default());
             }
         }
         assert_eq!(taken, PEER_CAPACITY + SUBMIT_CAPACITY + 1);
-        handle.submit(vec![2]).unwrap();
+        handle.submit(vec![2], true).unwrap();
         drop(receiver);
         assert_eq!(
-            handle.submit(vec![2]).unwrap_err(),
+            handle.submit(vec![2], true).unwrap_err(),
             SubmitError::Closed(LoopClosed)
         );
     }

@@ -7,6 +7,9 @@ use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
 
+/// The header of a submission that needs no receipt (RFC 7240).
+pub const NO_RECEIPT: (&str, &str) = ("prefer", "return=minimal");
+
 /// A recorded event: `200` of `POST /v1/events`.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -176,9 +176,20 @@ impl Client {
         parse: impl Fn(&mut Response) -> ParseResult<T>,
     ) -> Result<T, ClientError> {
         let headers = self.signature("POST", target, private)?;
+        self.post_with(target, &headers, body, hold, parse)
+    }
+
+    pub(super) fn post_with<T>(
+        &self,
+        target: &str,
+        headers: &[(&str, String)],
+        body: &[u8],
+        hold: Duration,
+        parse: impl Fn(&mut Response) -> ParseResult<T>,
+    ) -> Result<T, ClientError> {
         self.try_nodes(target, &parse, &|agent, url| {
             let mut request = agent.post(url).content_type("application/octet-stream");
-            for (name, value) in &headers {
+            for (name, value) in headers {
                 request = request.header(*name, value);
             }
             let request = request.config().timeout_global(Some(self.timeout + hold));

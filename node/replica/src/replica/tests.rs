@@ -101,7 +101,9 @@ impl Node {
                     self.leaves.extend(leaves);
                 }
                 Output::Publish { size, .. } => self.published.push(size),
-                Output::Promise { client, receipt } => self.promises.push((client, receipt)),
+                Output::Promise { client, receipt } => self
+                    .promises
+                    .extend(receipt.map(|receipt| (client, receipt))),
                 Output::Reply { client, response } => self.replies.push((client, response)),
                 Output::Peers(peers) => self.peers = peers.iter().map(|peer| peer.id).collect(),
                 Output::Alarm(alarm) => self.alarms.push(alarm),
@@ -127,6 +129,7 @@ impl Node {
         let input = Input::Submit {
             client: ClientId(client),
             event: event.bytes().to_vec(),
+            wants_receipt: true,
         };
         self.handle(now, input)
     }

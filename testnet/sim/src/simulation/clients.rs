@@ -86,7 +86,15 @@ impl Simulation {
         let hash = event_hash(&event);
         self.emit_trace(node, || format!("is sent event {hash}"));
         self.clients.waiting.insert(client, (node, hash));
-        self.handle(node, Input::Submit { client, event })
+        let wants_receipt = !client.0.is_multiple_of(3);
+        self.handle(
+            node,
+            Input::Submit {
+                client,
+                event,
+                wants_receipt,
+            },
+        )
     }
 
     pub(super) fn answer(

@@ -73,7 +73,7 @@ impl Simulation {
             }
             Output::Promise { client, receipt } => {
                 self.emit_trace(node, || format!("promises client {}", client.0));
-                self.digest.bytes(&receipt);
+                self.digest.bytes(&receipt.unwrap_or_default());
                 Ok(())
             }
             Output::Reply { client, response } => self.answer(node, client, &response),

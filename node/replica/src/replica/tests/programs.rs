@@ -185,6 +185,7 @@ fn unknown_action_reports_this_node_as_too_old() {
     let next = EDITIONS.0.last().unwrap().actions;
     bytes[action..][..4].copy_from_slice(&next.to_le_bytes());
     let input = Input::Submit {
+        wants_receipt: true,
         client: ClientId(1),
         event: bytes,
     };

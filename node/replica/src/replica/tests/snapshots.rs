@@ -289,7 +289,14 @@ fn catch_up_over_a_thin_link_fetches_few_pieces_twice_and_is_sent_no_entries_aga
         if tick == PIECE_TICKS {
             let client = ClientId(41);
             let event = event(3, 41).bytes().to_vec();
-            inputs.push_back((leader, Input::Submit { client, event }));
+            inputs.push_back((
+                leader,
+                Input::Submit {
+                    client,
+                    event,
+                    wants_receipt: true,
+                },
+            ));
         }
         while let Some((at, input)) = inputs.pop_front() {
             let from = NodeId(at as u64 + 1);
