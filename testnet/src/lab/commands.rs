@@ -32,6 +32,15 @@ pub(crate) struct LoadArgs {
     #[arg(long)]
     pub(crate) soak: bool,
 
+    /// Readings in each event. With more than one, the clients place no orders
+    #[arg(long, value_name = "N", default_value_t = 1, conflicts_with = "soak",
+        value_parser = clap::value_parser!(u64).range(1..=100))]
+    pub(crate) items: u64,
+
+    /// Ask for no receipts, as gateways do
+    #[arg(long)]
+    pub(crate) no_receipts: bool,
+
     /// Then measure etcd with the same members, clients, write size and duration
     /// (apt install etcd-server)
     #[arg(long)]

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 use serde::Serialize;
-use wattle_client::api::EventOutcome;
+use wattle_client::api::{EventOutcome, NO_RECEIPT};
 use wattle_client::author::Author;
 use wattle_client::client::{Client, Outcome};
 use wattle_formats::event::Action;
@@ -49,6 +49,10 @@ pub(crate) struct LoadSettings {
     pub duration: Duration,
     /// How long each client waits between events.
     pub pause: Duration,
+    /// The readings in an event.
+    pub items: u64,
+    /// Whether the clients ask for receipts.
+    pub with_receipts: bool,
     /// Whether etcd is measured afterwards.
     pub with_etcd: bool,
 }
@@ -109,6 +113,9 @@ pub(crate) struct LoadFigures {
     /// requested.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub etcd_per_second: Option<u64>,
+    /// The same for transactions with one put for each of an event's items, if it has several.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub etcd_transactions_per_second: Option<u64>,
 }
 
 /// The figures of a load test, with the CPU time that an event costs.
@@ -128,7 +135,7 @@ pub(crate) fn measure(folder: &Path, settings: &LoadSettings) -> anyhow::Result<
     let park = Park::stepped(folder, &script, &settings.program, settings.nodes, 1)?;
     park.start()?;
     drive::register(&park, &script, &keyring, &Tally::default())?;
-    let signed = workload::prepare(&park, &profile, &keyring, settings.clients)?;
+    let signed = workload::prepare(&park, &profile, &keyring, settings)?;
     park.release_clock()?;
     // Until they restart, nodes read the step file for every message, which real nodes never do.
     park.stop()?;
@@ -148,8 +155,12 @@ pub(crate) fn measure(folder: &Path, settings: &LoadSettings) -> anyhow::Result<
     let events = latencies.len() as u64;
     anyhow::ensure!(events > 0, "no event was committed");
     let [p50_us, p99_us] = quantiles(latencies, [500, 990]);
-    let etcd = settings.with_etcd;
-    let etcd = etcd.then(|| etcd::writes_per_second(folder, settings, event_bytes));
+    let etcd = |request| etcd::writes_per_second(folder, settings, request);
+    let puts = settings
+        .with_etcd
+        .then_some(etcd::Request::Put(event_bytes));
+    let transactions = puts.filter(|_| settings.items > 1);
+    let transactions = transactions.map(|_| etcd::Request::Transaction(settings.items));
     let figures = LoadFigures {
         nodes: settings.nodes,
         clients: settings.clients,
@@ -162,8 +173,9 @@ pub(crate) fn measure(folder: &Path, settings: &LoadSettings) -> anyhow::Result<
         early,
         late,
         events_per_sync: events * settings.nodes / syncs.max(1),
-        signatures_allow_per_second: cores::events_per_second(settings.nodes),
-        etcd_per_second: etcd.transpose()?,
+        signatures_allow_per_second: cores::events_per_second(settings),
+        etcd_per_second: puts.map(etcd).transpose()?,
+        etcd_transactions_per_second: transactions.map(etcd).transpose()?,
     };
     let used = processor.map(|(after, before)| after.saturating_sub(before));
     Ok(Measured {
@@ -246,7 +258,6 @@ fn send_all(
     settings: &LoadSettings,
 ) -> anyhow::Result<(Vec<u64>, Footprint)> {
     let duration = settings.duration;
-    let pause = settings.pause;
     // A single client speaks to the leader.
     let leader = park.statuses()?.first().and_then(|status| status.leader);
     let first = leader.map_or(0, |leader| leader.0.saturating_sub(1));
@@ -256,7 +267,12 @@ fn send_all(
         let mut clients = tokio::task::JoinSet::new();
         for (place, events) in signed.into_iter().enumerate() {
             let url = park.nodes()[(first + place) % park.nodes().len()].url();
-            clients.spawn(send(url.to_owned(), events, pause, Arc::clone(&over)));
+            clients.spawn(send(
+                url.to_owned(),
+                events,
+                settings.clone(),
+                Arc::clone(&over),
+            ));
         }
         let mut latencies = Vec::new();
         tokio::time::sleep(duration / 4).await;
@@ -278,10 +294,13 @@ fn send_all(
 async fn send(
     url: String,
     events: Vec<Vec<u8>>,
-    pause: Duration,
+    settings: LoadSettings,
     over: Arc<AtomicBool>,
 ) -> anyhow::Result<Vec<u64>> {
     let mut connection = Connection::open(&url).await?;
+    if !settings.with_receipts {
+        connection.add_header(NO_RECEIPT);
+    }
     let mut latencies = Vec::new();
     for event in events {
         if over.load(Ordering::Relaxed) {
@@ -297,8 +316,8 @@ async fn send(
         if let Some((_, item)) = outcome.first_refusal() {
             bail!("{}: {}", item.name, item.sentence);
         }
-        if !pause.is_zero() {
-            tokio::time::sleep(pause).await;
+        if !settings.pause.is_zero() {
+            tokio::time::sleep(settings.pause).await;
         }
     }
     Ok(latencies)

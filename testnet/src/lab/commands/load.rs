@@ -16,6 +16,8 @@ pub(crate) fn run(args: &LoadArgs) -> Result<(), Failure> {
         duration: Duration::from_secs(args.seconds),
         // A key's hourly quota allows one event per second indefinitely.
         pause: Duration::from_secs(args.soak.into()),
+        items: args.items,
+        with_receipts: !args.no_receipts,
         with_etcd: args.etcd,
     };
     let measured = in_park_folder(|folder| measure(folder, &settings))?;
@@ -63,9 +65,15 @@ pub(crate) fn run(args: &LoadArgs) -> Result<(), Failure> {
             writeln!(
                 output,
                 "etcd with the same members, clients and write size: {writes} per second; Wattle / \
-                 etcd {:.2}\nOnly Wattle checks signatures, signs receipts, applies market rules \
+                 etcd {:.2}\nOnly Wattle checks signatures, applies market rules \
                  and encrypts between nodes. Only etcd writes each value to a B-tree.",
                 figures.events_per_second as f64 / writes.max(1) as f64,
+            )?;
+        }
+        if let Some(rate) = figures.etcd_transactions_per_second {
+            writeln!(
+                output,
+                "etcd with a put for each item: {rate} transactions per second"
             )?;
         }
     }

@@ -11,7 +11,7 @@ const WAIT_MS: u32 = 15_000;
 /// One client's connection.
 pub(crate) struct Connection {
     stream: BufStream<TcpStream>,
-    address: String,
+    headers: String,
     line: String,
     body: Vec<u8>,
 }
@@ -26,10 +26,15 @@ impl Connection {
         stream.set_nodelay(true)?;
         Ok(Connection {
             stream: BufStream::new(stream),
-            address: address.to_owned(),
+            headers: format!("host: {address}\r\n"),
             line: String::new(),
             body: Vec::new(),
         })
+    }
+
+    /// Adds a header to every later request.
+    pub(crate) fn add_header(&mut self, (name, value): (&str, &str)) {
+        self.headers += &format!("{name}: {value}\r\n");
     }
 
     /// Submits an event and waits for its outcome. Returns the response's status and body.
@@ -40,10 +45,9 @@ impl Connection {
 
     /// Sends a request such as `GET /metrics`. Returns the response's status and body.
     pub(crate) async fn ask(&mut self, what: &str, body: &[u8]) -> anyhow::Result<(u16, &[u8])> {
-        let address = &self.address;
+        let headers = &self.headers;
         let length = body.len();
-        let head =
-            format!("{what} HTTP/1.1\r\nhost: {address}\r\ncontent-length: {length}\r\n\r\n");
+        let head = format!("{what} HTTP/1.1\r\n{headers}content-length: {length}\r\n\r\n");
         self.stream.write_all(head.as_bytes()).await?;
         self.stream.write_all(body).await?;
         self.stream.flush().await?;

@@ -1,33 +1,44 @@
 //! The throughput limit that signatures alone impose on this machine.
 
+use std::hint::black_box;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::harness::drive::in_parallel;
-use wattle_formats::keys::SigningKey;
+use wattle_formats::keys::together::{Check, verify_batch};
+use wattle_formats::keys::{KeyCache, SigningKey};
 
-/// How long signing and checking are measured each.
+use super::LoadSettings;
+use crate::harness::drive::in_parallel;
+
+/// How long they are measured.
 const TIME: Duration = Duration::from_millis(700);
 /// Bytes of what is signed: about an order's.
 const MESSAGE: [u8; 200] = [7; 200];
+/// The signatures that a busy node checks together.
+const GROUP: usize = 32;
 
-/// Events a second that all cores together could take if each cost one receipt, and one strict
-/// check at each node.
-pub(super) fn events_per_second(nodes: u64) -> u64 {
+/// Events a second that all cores together could take if each cost only its receipt, and each
+/// node's check of its signature.
+pub(super) fn events_per_second(settings: &LoadSettings) -> u64 {
     let key = SigningKey::from_seed(&[7; 32]);
-    let public = key.public();
     let signature = key.sign(&MESSAGE);
-    let sign = per_second(&|| {
-        std::hint::black_box(key.sign(std::hint::black_box(&MESSAGE)));
+    let mut cache = KeyCache::default();
+    // The cache prepares a key for repeated checks at its second use.
+    cache.get(&key.public());
+    let check = Check {
+        key: &cache.get(&key.public()),
+        message: &MESSAGE,
+        signature: &signature,
+    };
+    let groups = per_second(&|| {
+        for _ in 0..settings.nodes {
+            black_box(verify_batch(black_box([check; GROUP])));
+        }
+        for _ in (0..GROUP).filter(|_| settings.with_receipts) {
+            black_box(key.sign(black_box(&MESSAGE)));
+        }
     });
-    let check = per_second(&|| {
-        public
-            .verify(std::hint::black_box(&MESSAGE), &signature)
-            .expect("a key's own signature holds");
-    });
-    // Seconds of all cores for one event.
-    let cost = 1.0 / sign as f64 + nodes as f64 / check as f64;
-    (1.0 / cost) as u64
+    groups * GROUP as u64
 }
 
 /// How often all cores together do something in a second.
@@ -37,10 +48,8 @@ fn per_second(work: &(dyn Fn() + Sync)) -> u64 {
         let started = Instant::now();
         let mut done = 0;
         while started.elapsed() < TIME {
-            for _ in 0..16 {
-                work();
-            }
-            done += 16;
+            work();
+            done += 1;
         }
         done
     });

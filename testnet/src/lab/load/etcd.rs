@@ -13,16 +13,29 @@ use super::{LoadSettings, runtime};
 use crate::harness::drive::STEP_TIMEOUT;
 use crate::harness::park::{Process, free_address, wait_for};
 
-/// The writes a second that etcd commits, each with `bytes` of key and value.
+/// The bytes of a transaction's keys, and of its values. A reading has as many.
+const ITEM_BYTES: usize = 16;
+
+/// What each client sends again and again.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Request {
+    /// One put with this many bytes of key and value.
+    Put(usize),
+    /// A transaction with this many small puts.
+    Transaction(u64),
+}
+
+/// The requests a second that a new etcd cluster commits.
 ///
 /// # Errors
 /// If etcd is not on the path, does not come up, or rejects a write.
 pub(super) fn writes_per_second(
     folder: &Path,
     settings: &LoadSettings,
-    bytes: usize,
+    request: Request,
 ) -> anyhow::Result<u64> {
-    let (_members, urls) = start(folder, settings.nodes)?;
+    let folder = tempfile::tempdir_in(folder)?;
+    let (_members, urls) = start(folder.path(), settings.nodes)?;
     let runtime = runtime()?;
     for url in &urls {
         let health = async || {
@@ -45,7 +58,7 @@ pub(super) fn writes_per_second(
         let writing = write(
             url.clone(),
             client,
-            bytes,
+            request,
             started + settings.duration,
             settings.pause,
         );
@@ -61,17 +74,24 @@ pub(super) fn writes_per_second(
 async fn write(
     url: String,
     client: usize,
-    bytes: usize,
+    request: Request,
     end: Instant,
     pause: Duration,
 ) -> anyhow::Result<u64> {
     let mut channel = grpc::Channel::open(&url).await?;
     let mut writes = 0;
     while Instant::now() < end {
-        let key = format!("{client:016x}{writes:016x}");
-        channel
-            .put(key.as_bytes(), &vec![0; bytes.saturating_sub(key.len())])
-            .await?;
+        let key = |item: u64| format!("{client:04x}{writes:08x}{item:04x}").into_bytes();
+        match request {
+            Request::Put(bytes) => {
+                let value = vec![0; bytes.saturating_sub(ITEM_BYTES)];
+                channel.call("Put", &grpc::put(&key(0), &value)).await?;
+            }
+            Request::Transaction(items) => {
+                let puts = (0..items).map(|item| grpc::put(&key(item), &[0; ITEM_BYTES]));
+                channel.call("Txn", &grpc::transaction(puts)).await?;
+            }
+        }
         writes += 1;
         if !pause.is_zero() {
             tokio::time::sleep(pause).await;

@@ -1,4 +1,5 @@
-//! The events of the load test: each client alternates between an order and a meter reading.
+//! The events of the load test: each client alternates between an order and a meter reading, or
+//! sends batches of readings.
 //!
 //! A meter can only report intervals that have ended, so the park first settles a backlog of
 //! unread intervals. Each client places one order for each interval of the next day and then amends
@@ -26,6 +27,8 @@ use crate::harness::profile::{MeterKind, MeterProfile, ParkProfile};
 const EVENTS_PER_SECOND_MAX: u64 = 8_000;
 /// Orders are for intervals whose gates stay open throughout the longest run.
 const ORDER_LEAD_INTERVALS: u64 = 8;
+/// The intervals that batches have to spend.
+const BACKLOG_MAX: u64 = 30 * DeliveryInterval::PER_DAY;
 const BACKLOG_TIMEOUT: Duration = Duration::from_secs(900);
 
 /// A park with a meter for each client and an interval for each reading that a client can send.
@@ -37,6 +40,7 @@ pub(super) fn profile(settings: &LoadSettings) -> anyhow::Result<ParkProfile> {
         .checked_div(settings.pause.as_millis());
     let events = by_pause.map_or(Ok(by_rate), u64::try_from)?;
     let intervals = events.clamp(10, EVENTS_PER_KEY_AND_HOUR_MAX.into()) / 2 + 2;
+    let intervals = (intervals * settings.items).min(BACKLOG_MAX);
     let base = datasets::bundled(date(2016, 7, 2), 13)?;
     let tenants = settings.clients.div_ceil(base.meters.len()) * base.participants.len();
     let days = intervals.div_ceil(DeliveryInterval::PER_DAY);
@@ -51,9 +55,9 @@ pub(super) fn prepare(
     park: &Park,
     profile: &ParkProfile,
     keyring: &Keyring,
-    clients: usize,
+    settings: &LoadSettings,
 ) -> anyhow::Result<Vec<Vec<Vec<u8>>>> {
-    let meters = &profile.meters[..clients];
+    let meters = &profile.meters[..settings.clients];
     let traders = register_clients(park, keyring, meters.iter().map(|meter| meter.point))?;
     // The ledger rejects orders for a point that has a meter without any reading.
     park.advance_to(profile.first_interval.end())?;
@@ -61,9 +65,8 @@ pub(super) fn prepare(
     let mut readers = Vec::new();
     for (place, meter) in profile.meters.iter().enumerate() {
         let mut author = Author::new(park.genesis().park(), keyring.key(&Signer::Meter(place)), 1);
-        for first in readings(profile, meter).take(1) {
-            commit(&client, &author.sign(first, park.now()))?;
-        }
+        let first = Action::SubmitReadings(readings(profile, meter)[..1].to_vec());
+        commit(&client, &author.sign(first, park.now()))?;
         readers.push(author);
     }
     let end = profile.first_interval.plus(profile.intervals);
@@ -75,7 +78,13 @@ pub(super) fn prepare(
     for ((meter, mut reader), mut trader) in meters.iter().zip(readers).zip(traders) {
         let mut events = Vec::new();
         let mut placed = Vec::new();
-        for (number, reading) in (0..).zip(readings(profile, meter).skip(1)) {
+        let readings = readings(profile, meter);
+        for (number, batch) in (0..).zip(readings[1..].chunks_exact(settings.items as usize)) {
+            let reading = reader.sign(Action::SubmitReadings(batch.to_vec()), now);
+            if settings.items > 1 {
+                events.push(reading.bytes().to_vec());
+                continue;
+            }
             let slot = number % DeliveryInterval::PER_DAY;
             let item = order(meter, first.plus(slot), number);
             let action = match placed.get(slot as usize) {
@@ -93,7 +102,7 @@ pub(super) fn prepare(
                 item: 0,
             });
             events.push(event.bytes().to_vec());
-            events.push(reader.sign(reading, now).bytes().to_vec());
+            events.push(reading.bytes().to_vec());
         }
         signed.push(events);
     }
@@ -116,10 +125,11 @@ fn order(meter: &MeterProfile, interval: DeliveryInterval, number: u64) -> Order
     }
 }
 
-fn readings(profile: &ParkProfile, meter: &MeterProfile) -> impl Iterator<Item = Action> {
+fn readings(profile: &ParkProfile, meter: &MeterProfile) -> Vec<Reading> {
     let mut register = WattHours::ZERO;
-    profile.settled_intervals().map(move |interval| {
+    let reading = |interval| {
         register.0 += meter.energy[&interval].0;
-        Action::SubmitReadings(vec![Reading { interval, register }])
-    })
+        Reading { interval, register }
+    };
+    profile.settled_intervals().map(reading).collect()
 }

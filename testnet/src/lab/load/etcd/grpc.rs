@@ -17,10 +17,8 @@ const END_STREAM: u8 = 1;
 const ACK: u8 = 1;
 const END_HEADERS: u8 = 4;
 
-/// The request's headers in HPACK (RFC 7541). The first request adds three of them to the server's
-/// table, and later ones refer to those entries.
-const FIRST_HEADERS: &[u8] =
-    b"\x83\x86\x44\x14/etcdserverpb.KV/Put\x41\x04etcd\x5f\x10application/grpc";
+/// The headers, in HPACK (RFC 7541), that refer to what the first request has added to the server's
+/// table.
 const LATER_HEADERS: &[u8] = b"\x83\x86\xc0\xbf\xbe";
 /// Room for the responses of any run.
 const WINDOW_BYTES: u32 = 1 << 30;
@@ -52,18 +50,21 @@ impl Channel {
         Ok(channel)
     }
 
-    /// Returns once the write is committed.
-    pub(super) async fn put(&mut self, key: &[u8], value: &[u8]) -> anyhow::Result<()> {
+    /// Returns once the write is committed. All calls must have the same method, of three letters.
+    pub(super) async fn call(&mut self, method: &str, message: &[u8]) -> anyhow::Result<()> {
         let stream = self.next_stream;
         self.next_stream += 2;
         let headers = if stream == 1 {
-            FIRST_HEADERS
+            let path = b"\x83\x86\x44\x14/etcdserverpb.KV/";
+            let rest = b"\x41\x04etcd\x5f\x10application/grpc";
+            &[path, method.as_bytes(), rest].concat()
         } else {
             LATER_HEADERS
         };
         self.send(HEADERS, END_HEADERS, stream, headers).await?;
-        self.send(DATA, END_STREAM, stream, &put_request(key, value))
-            .await?;
+        let length = u32::try_from(message.len())?.to_be_bytes();
+        let uncompressed = [&[0][..], &length, message].concat();
+        self.send(DATA, END_STREAM, stream, &uncompressed).await?;
 
         // A call that fails ends without a message.
         let mut has_message = false;
@@ -103,31 +104,38 @@ impl Channel {
     }
 }
 
-/// An uncompressed gRPC message with the Protobuf fields 1 and 2.
-fn put_request(key: &[u8], value: &[u8]) -> Vec<u8> {
-    let mut fields = Vec::new();
-    for (tag, bytes) in [(0x0a, key), (0x12, value)] {
-        fields.push(tag);
-        let mut length = bytes.len();
-        while length >= 0x80 {
-            fields.push(length as u8 | 0x80);
-            length >>= 7;
-        }
-        fields.push(length as u8);
-        fields.extend(bytes);
+/// etcd's `PutRequest`.
+pub(super) fn put(key: &[u8], value: &[u8]) -> Vec<u8> {
+    [field(1, key), field(2, value)].concat()
+}
+
+/// etcd's `TxnRequest`, without a condition.
+pub(super) fn transaction(puts: impl Iterator<Item = Vec<u8>>) -> Vec<u8> {
+    puts.flat_map(|put| field(2, &field(2, &put))).collect()
+}
+
+/// A Protobuf field with a length.
+fn field(number: u8, bytes: &[u8]) -> Vec<u8> {
+    let mut field = vec![number << 3 | 2];
+    let mut length = bytes.len();
+    while length >= 0x80 {
+        field.push(length as u8 | 0x80);
+        length >>= 7;
     }
-    [&[0][..], &(fields.len() as u32).to_be_bytes(), &fields].concat()
+    field.push(length as u8);
+    field.extend(bytes);
+    field
 }
 
 #[cfg(test)]
 mod tests {
     #[test]
-    fn request_has_its_length_and_a_varint_for_each_field() {
-        let request = super::put_request(b"k", &[7; 150]);
-        assert_eq!(
-            request[..11],
-            [0, 0, 0, 0, 156, 0x0a, 1, b'k', 0x12, 0x96, 1]
-        );
-        assert_eq!(request[11..], [7; 150]);
+    fn request_has_a_varint_length_for_each_field() {
+        let put = super::put(b"k", &[7; 150]);
+        assert_eq!(put[..6], [0x0a, 1, b'k', 0x12, 0x96, 1]);
+        assert_eq!(put[6..], [7; 150]);
+        let transaction = super::transaction(std::iter::once(put.clone()));
+        assert_eq!(transaction[..6], [0x12, 159, 1, 0x12, 156, 1]);
+        assert_eq!(transaction[6..], put);
     }
 }
