@@ -79,6 +79,7 @@ pub use openapi::description;
 pub use pages::Live;
 pub use server::{Security, serve};
 pub use traffic::Traffic;
+pub(crate) use usage::cache_closed_months;
 
 use crate::event_loop::{Handle, SharedClock, View};
 use crate::history::HistoryReader;

@@ -345,6 +345,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     })
     .with_network_key(config.network_key);
     tokio::spawn(api::refresh_green(api.clone()));
+    tokio::spawn(api::cache_closed_months(api.clone()));
     api.schedule_drafts(stopped.clone());
     let transport_key = SigningKey::from_seed(&config.secrets.transport_seed);
     let gossip = api.start_gossip(

@@ -3,13 +3,18 @@
 //! Each read covers at most a month. A request that runs out of time keeps what it has cached, and
 //! the browser continues with the next request.
 
-use std::collections::BTreeSet;
+mod closed;
+
+pub(crate) use closed::cache_closed_months;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use serde::de::DeserializeOwned;
 use wattle_client::api::{MeasuredInterval, SettledLine};
 use wattle_formats::books::{EarlierMarket, Restatement};
+use wattle_formats::derived::Fact;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, IntervalRange};
@@ -153,6 +158,7 @@ impl Source {
                 park: BTreeSet::new(),
                 market,
                 log,
+                loaded: None,
             })
         });
         read.await
@@ -170,6 +176,8 @@ struct Reader<'a> {
     park: BTreeSet<(DeliveryInterval, u64)>,
     market: EarlierMarket,
     log: &'a Log,
+    /// The facts by entry, if they were read together with those of other participants.
+    loaded: Option<&'a BTreeMap<u64, Fact>>,
 }
 
 /// Changes when the totals gain a figure, so that older ones are calculated again.
@@ -304,7 +312,13 @@ impl Reader<'_> {
             );
         }
         entries.sort_unstable();
-        let mut facts = self.log.facts(&entries)?;
+        let mut facts = match self.loaded {
+            Some(loaded) => {
+                let fact = |entry: &u64| Some((*entry, loaded.get(entry)?.clone()));
+                entries.iter().filter_map(fact).collect()
+            }
+            None => self.log.facts(&entries)?,
+        };
         for packed in self.draft_records(day).into_iter().filter(|_| with_draft) {
             facts.extend(Intervals::unpack(packed)?.into_iter().map(|fact| (0, fact)));
         }
