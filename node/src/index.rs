@@ -39,7 +39,7 @@ use wattle_formats::batch::SignedHeader;
 use wattle_formats::books::Change;
 use wattle_formats::derived::{BillingFact, BundleState, Fact};
 use wattle_formats::entry::Entry;
-use wattle_formats::event::{Action, SignedEvent, event_hash};
+use wattle_formats::event::{Action, Reading, SignedEvent, event_hash};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
@@ -70,6 +70,10 @@ pub struct Index {
     stored: [StoredLeaf; BUNDLE_LEAVES],
     /// The number of entries up to the last event that was not routine.
     revised: u64,
+    /// The number of entries up to the last readings that could change a period that had ended.
+    past_read: u64,
+    /// The interval that follows each key's last reading since the start.
+    next_readings: Map<PublicKey, DeliveryInterval>,
     /// The number of entries up to the office's last change to an input of the bills.
     office_changed: u64,
     /// Whether a meter's reading or an order was indexed since the start.
@@ -381,10 +385,16 @@ impl Index {
         }
     }
 
-    /// The number of entries up to the last event other than interval readings, orders and
-    /// deposits. A draft of fewer entries may lack a change that someone is waiting to see.
+    /// The number of entries up to the last event other than a few interval readings, orders
+    /// and deposits. A draft of fewer entries may lack a change that someone is waiting to see.
     pub(crate) fn revised(&self) -> u64 {
         self.revised
+    }
+
+    /// The number of entries up to the last readings that were late, followed a gap or completed a
+    /// month.
+    pub(crate) fn past_read(&self) -> u64 {
+        self.past_read
     }
 
     /// A draft of fewer entries is wrong, and not merely behind.
@@ -459,6 +469,11 @@ impl Index {
                     if !is_routine(&body.action) {
                         self.revised = place + 1;
                     }
+                    if let Action::SubmitReadings(readings) = &body.action
+                        && !self.continues(body.author, readings, &outcome)
+                    {
+                        self.past_read = place + 1;
+                    }
                     if outcome.contains(&0) && changes_bills(&body) {
                         self.office_changed = place + 1;
                     }
@@ -492,6 +507,21 @@ impl Index {
                 self.put_key(seal_key(place + 1, self.time.0, place), place);
             }
         }
+    }
+
+    /// Whether readings only extend their meter's series, on time and within a month.
+    fn continues(&mut self, meter: PublicKey, readings: &[Reading], outcome: &[u16]) -> bool {
+        let mut next = self.next_readings.remove(&meter);
+        let mut continues = true;
+        for (reading, _) in readings.iter().zip(outcome).filter(|(_, code)| **code == 0) {
+            let interval = reading.interval;
+            continues &= next == Some(interval)
+                && self.time < interval.settlement_due()
+                && interval != interval.last_of_month(self.utc_offset_minutes);
+            next = next.max(Some(interval.next()));
+        }
+        self.next_readings.extend(next.map(|next| (meter, next)));
+        continues
     }
 
     /// The books need one reading or order to know that the park's setup has ended.

@@ -47,7 +47,7 @@ pub(crate) fn run(
         None => week(args, &park)?,
     };
     let (client, participant) = park.private_of(&args.who)?;
-    accounts::await_draft(&client, Some(participant), period.1)?;
+    accounts::await_dated_draft(&client, participant, period.1, &park)?;
     let days = accounts::daily_totals(&client, participant, period)?;
     output.report(
         &Daily {

@@ -1,9 +1,12 @@
 //! Serves drafts. One thread at a time calculates on a copy of the state, and its result is cached
 //! even if the request that started it has ended.
 
+mod basis;
 mod intervals;
+mod notices;
 
 pub(super) use intervals::Intervals;
+pub(super) use notices::notices;
 
 use std::sync::atomic::AtomicU8;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -13,7 +16,7 @@ use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_client::api::{Draft, DraftResponse, Invoice, Position, Registry};
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
+use wattle_market::interval::Timestamp;
 use wattle_market::units::Money;
 use wattle_office::Park;
 use wattle_office::records::{ParkBooks, Proposal, ProposedMonths, Rehearsed};
@@ -26,32 +29,27 @@ use super::Api;
 use super::access::Reader;
 use super::billing::scope;
 use super::books::park_books;
-use super::extent::extent;
 use super::failure::Failure;
 use super::query::Parameters;
 use super::registry::shared_registry;
 use crate::event_loop::View;
 use crate::panics::{Bug, contain, contain_future};
+use basis::{AGE_MAX_MS, Basis};
 
 /// A request waits this long before it reports that the draft is pending.
 const WAIT: Duration = Duration::from_millis(750);
-/// Tenants reuse a slow draft for this multiple of its duration, which limits their CPU share.
-const REUSE_FACTOR: u32 = 20;
-/// A draft that took longer is slow.
-const SLOW: Duration = Duration::from_secs(5);
-/// Pages reuse a draft for this much ledger time, unless more than routine events have followed.
-const PAGE_REUSE_MS: u64 = 3_600_000;
 /// A draft that panicked is not tried again for this long, unless the office changes an input.
 const RETRY_PAUSE: Duration = Duration::from_secs(60);
-/// How often the node checks whether a scheduled draft is due.
-const SCHEDULE_PERIOD: Duration = Duration::from_secs(300);
+/// How often the node checks whether its draft needs renewing.
+const SCHEDULE_PERIOD_MS: u64 = 300_000;
 
 #[derive(Default)]
 pub(super) struct Drafts {
     /// Held during a calculation. It has the last one's failure, if any.
     worker: Arc<tokio::sync::Mutex<Option<FailedDraft>>>,
     latest: Mutex<Option<Arc<CachedDraft>>>,
-    /// The participants whose pages were opened, most recent first.
+    notices: notices::NoticeCache,
+    /// The participants who have asked for their draft, most recent first.
     visitors: Mutex<Vec<ParticipantId>>,
     /// The percentage that is done of the review whose turn it is.
     pub(super) review_percent: AtomicU8,
@@ -62,9 +60,7 @@ struct CachedDraft {
     /// The facts behind it, from which its months are reconciled.
     months: Arc<ProposedMonths>,
     intervals: Arc<Intervals>,
-    /// The next interval of final settlement, which posts what the draft counts as unbilled.
-    next_final: Option<DeliveryInterval>,
-    reusable_until: Option<Instant>,
+    basis: Basis,
 }
 
 /// A calculation that panicked.
@@ -83,7 +79,6 @@ impl CachedDraft {
     ) -> CachedDraft {
         #[cfg(test)]
         crate::panics::tests::trip("draft");
-        let start = Instant::now();
         let mut latest = None;
         let mut copy = Rehearsed::new(ledger, Park::of(ledger, registry), books);
         let proposal = Proposal::of(&mut copy, &mut |state| {
@@ -92,14 +87,12 @@ impl CachedDraft {
             latest = Some(intervals);
             draft
         });
-        let elapsed = start.elapsed();
 
         CachedDraft {
             draft: proposal.draft,
             months: Arc::new(proposal.months),
             intervals: Arc::new(latest.expect("a proposal has a draft")),
-            next_final: ledger.state().runs.course().map(|course| course.next),
-            reusable_until: (elapsed > SLOW).then(|| start + elapsed * REUSE_FACTOR),
+            basis: Basis::of(ledger),
         }
     }
 }
@@ -107,6 +100,13 @@ impl CachedDraft {
 impl Drafts {
     fn visitors(&self) -> MutexGuard<'_, Vec<ParticipantId>> {
         self.visitors.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn visit(&self, id: ParticipantId) {
+        let mut visitors = self.visitors();
+        visitors.retain(|other| *other != id);
+        visitors.insert(0, id);
+        visitors.truncate(intervals::PARTICIPANTS_MAX);
     }
 
     fn latest(&self) -> MutexGuard<'_, Option<Arc<CachedDraft>>> {
@@ -123,9 +123,32 @@ pub(super) async fn draft(
     let parameters = Parameters::parse(query.as_deref(), &["participant", "min_entries"])?;
     let participant = scope(&parameters, reader)?;
     let entries = parameters.optional("min_entries")?;
-    Ok(Json(
-        response(&api, participant, entries, reader == Reader::Office).await?,
-    ))
+    let need = match reader {
+        Reader::Office => Need::Exact,
+        _ => Need::Recent(participant),
+    };
+    Ok(Json(response(&api, participant, entries, need).await?))
+}
+
+/// Which earlier draft may take the place of one with all entries.
+#[derive(Clone, Copy)]
+pub(super) enum Need {
+    /// None.
+    Exact,
+    /// One that has the same figures for the months that have ended.
+    EndedMonths,
+    /// One that lacks only routine events, and has the intervals of this participant.
+    Recent(Option<ParticipantId>),
+}
+
+impl Need {
+    fn accepts(self, basis: &Basis, view: &View) -> bool {
+        match self {
+            Need::Exact => false,
+            Need::EndedMonths => basis.has_same_past(view),
+            Need::Recent(_) => basis.is_recent(view, AGE_MAX_MS),
+        }
+    }
 }
 
 /// A participant's part of the latest draft.
@@ -140,20 +163,9 @@ pub(super) struct OwnDraft {
 /// The draft for a participant's pages. While a new one is pending, the previous one is used,
 /// unless the office has changed an input since.
 pub(super) async fn own_draft(api: &Api, id: ParticipantId) -> Result<OwnDraft, Failure> {
-    {
-        let mut visitors = api.drafts.visitors();
-        visitors.retain(|other| *other != id);
-        visitors.insert(0, id);
-        visitors.truncate(intervals::PARTICIPANTS_MAX);
-    }
+    let is_pending = is_pending(api, None, Need::Recent(Some(id))).await?;
     let changed = api.ask(|view| view.index.office_changed()).await?;
-    let is_current = |it: &Arc<CachedDraft>| it.draft.log.committed >= changed;
-    let is_outdated = api
-        .drafts
-        .latest()
-        .as_ref()
-        .is_some_and(|it| !is_current(it));
-    let is_pending = request(api, is_outdated.then_some(changed)).await?;
+    let is_current = |cached: &Arc<CachedDraft>| cached.basis.entries >= changed;
     let latest = latest(api).await?.filter(is_current);
     Ok(OwnDraft {
         is_pending: is_pending && latest.is_none(),
@@ -166,12 +178,9 @@ pub(super) async fn own_draft(api: &Api, id: ParticipantId) -> Result<OwnDraft, 
 
 /// The latest draft, unless final settlement has overtaken it.
 async fn latest(api: &Api) -> Result<Option<Arc<CachedDraft>>, Failure> {
-    let next = api.ask(next_final).await?;
-    Ok(api
-        .drafts
-        .latest()
-        .clone()
-        .filter(|it| it.next_final == next))
+    let latest = api.drafts.latest().clone();
+    api.ask(|view| latest.filter(|cached| !cached.basis.is_overtaken(view)))
+        .await
 }
 
 /// Whether neither final settlement nor another draft has overtaken this one.
@@ -231,7 +240,7 @@ pub(super) fn with_drafts(closed: &[Invoice], draft: Option<&Draft>) -> Vec<Invo
 }
 
 impl Api {
-    /// Recalculates the draft after each midnight and each approval, until the node stops.
+    /// Renews the draft before it is too old for tenants, so that they rarely wait for one.
     pub(crate) fn schedule_drafts(&self, mut stopped: tokio::sync::watch::Receiver<bool>) {
         let schedule = self.clone().draft_when_due();
         tokio::spawn(async move {
@@ -243,76 +252,65 @@ impl Api {
     }
 
     async fn draft_when_due(self) {
-        let mut previous = None;
         loop {
-            tokio::time::sleep(SCHEDULE_PERIOD).await;
-            let occasion = self.ask(|view| {
-                let state = view.ledger().state();
-                let next = state.clock().next_settlement;
-                let local = LocalQuarter::of(next, state.registry.utc_offset_minutes());
-                (
-                    next.minus(local.quarter_of_day.into()),
-                    state.billing.first_unlocked(),
-                )
+            tokio::time::sleep(Duration::from_millis(SCHEDULE_PERIOD_MS)).await;
+            let latest = self.drafts.latest().clone();
+            let is_due = self.ask(move |view| {
+                let age_ms = AGE_MAX_MS - SCHEDULE_PERIOD_MS;
+                view.replica.catches_up_to().is_none()
+                    && latest.is_none_or(|cached| !cached.basis.is_recent(view, age_ms))
             });
-            let Ok(occasion) = occasion.await else {
-                continue;
-            };
-            if previous != Some(occasion)
-                && let Ok(Ok(_)) = contain_future(response(&self, None, None, true)).await
-            {
-                previous = Some(occasion);
+            if is_due.await.unwrap_or(false) {
+                // A request repeats the calculation and reports the failure.
+                let _ = contain_future(is_pending(&self, None, Need::Exact)).await;
             }
         }
     }
 }
 
+/// A draft of at least `entries` entries, or else of all, unless `need` accepts an earlier one.
 pub(super) async fn response(
     api: &Api,
     participant: Option<ParticipantId>,
     entries: Option<u64>,
-    is_office: bool,
+    need: Need,
 ) -> Result<DraftResponse, Failure> {
-    let now = api.ask(|view| {
-        is_available(view.ledger().state()).then(|| (extent(view).committed, next_final(view)))
+    let pending = is_pending(api, entries, need).await?;
+    let latest = api.drafts.latest().clone().filter(|_| !pending);
+    let draft = match (latest, participant) {
+        (Some(cached), Some(id)) => {
+            let mut draft = cached.draft.of_participant(id);
+            let position = api.ask(move |view| current_position(view, &cached, id));
+            if let Some(position) = position.await? {
+                draft.positions = vec![position];
+            }
+            Some(draft)
+        }
+        (latest, _) => latest.map(|cached| cached.draft.clone()),
+    };
+    Ok(DraftResponse { pending, draft })
+}
+
+/// Updates the draft as [`response`] needs it, and returns whether that is still going on.
+async fn is_pending(api: &Api, entries: Option<u64>, need: Need) -> Result<bool, Failure> {
+    let visitor = match need {
+        Need::Recent(visitor) => visitor.inspect(|id| api.drafts.visit(*id)),
+        Need::Exact | Need::EndedMonths => None,
+    };
+    let latest = api.drafts.latest().clone();
+    let enough = api.ask(move |view| {
+        let accepted = latest.filter(|cached| need.accepts(&cached.basis, view));
+        let enough = accepted.map_or(view.ledger().size(), |cached| cached.basis.entries);
+        is_available(view.ledger().state()).then_some(enough)
     });
-    let Some((committed, next_final)) = now.await? else {
-        return Ok(DraftResponse {
-            pending: false,
-            draft: None,
-        });
+    let Some(enough) = enough.await? else {
+        return Ok(false);
     };
-    let entries = entries.unwrap_or(committed).min(committed);
+    let entries = entries.unwrap_or(enough).min(enough);
     let usable = |cached: &CachedDraft| {
-        let is_recent = cached
-            .reusable_until
-            .is_some_and(|end| Instant::now() < end);
-        cached.draft.log.committed >= entries
-            || !is_office && is_recent && cached.next_final == next_final
+        cached.basis.entries >= entries && visitor.is_none_or(|id| cached.intervals.covers(id))
     };
-    let Some(cached) = wait_for(api, usable).await? else {
-        return Ok(DraftResponse {
-            pending: true,
-            draft: None,
-        });
-    };
-    let Some(id) = participant else {
-        return Ok(DraftResponse {
-            pending: false,
-            draft: Some(cached.draft.clone()),
-        });
-    };
-    let mut draft = cached.draft.of_participant(id);
-    if let Some(position) = api
-        .ask(move |view| current_position(view, &cached, id))
-        .await?
-    {
-        draft.positions = vec![position];
-    }
-    Ok(DraftResponse {
-        pending: false,
-        draft: Some(draft),
-    })
+    Ok(wait_for(api, usable).await?.is_none())
 }
 
 /// Returns a usable draft, starting a calculation if there is none. `None` if that takes too long.
@@ -371,28 +369,8 @@ async fn wait_for(
 /// Updates the draft as far as a page needs it, or to at least `entries`. Returns whether it is
 /// still pending.
 pub(super) async fn request(api: &Api, entries: Option<u64>) -> Result<bool, Failure> {
-    let latest = api.drafts.latest().clone().filter(|_| entries.is_none());
-    if let Some(latest) = latest
-        && api.ask(move |view| suits_pages(&latest, view)).await?
-    {
-        return Ok(false);
-    }
-    // Naming a participant avoids a copy of every bill.
-    let response = response(api, Some(ParticipantId(0)), entries, entries.is_some());
-    Ok(response.await?.pending)
-}
-
-fn suits_pages(
-    CachedDraft {
-        draft,
-        next_final: next,
-        ..
-    }: &CachedDraft,
-    view: &View,
-) -> bool {
-    *next == next_final(view)
-        && draft.log.committed >= view.index.revised()
-        && view.ledger().state().clock().time < draft.calculated_ms.plus_millis(PAGE_REUSE_MS)
+    let need = entries.map_or(Need::Recent(None), |_| Need::Exact);
+    is_pending(api, entries, need).await
 }
 
 /// The months of a draft from at least `entries` entries. `None` while it is pending.
@@ -415,7 +393,7 @@ pub(super) fn unbilled(api: &Api, view: &View) -> Option<(Timestamp, Map<Partici
         .drafts
         .latest()
         .clone()
-        .filter(|it| it.next_final == next_final(view))?;
+        .filter(|cached| !cached.basis.is_overtaken(view))?;
     let charges = cached
         .draft
         .positions
@@ -435,14 +413,6 @@ fn current_position(view: &View, cached: &CachedDraft, id: ParticipantId) -> Opt
     let position = cached
         .draft
         .position(id)
-        .filter(|_| cached.next_final == next_final(view))?;
+        .filter(|_| !cached.basis.is_overtaken(view))?;
     Some(position.with_balance(balance))
-}
-
-fn next_final(view: &View) -> Option<DeliveryInterval> {
-    view.ledger()
-        .state()
-        .runs
-        .course()
-        .map(|course| course.next)
 }

@@ -7,6 +7,9 @@ use wattle_formats::keys::PublicKey;
 use wattle_formats::record::Record;
 use wattle_office::records::ChangeLog;
 
+/// More than an hour of readings is an upload or a backlog, which people expect to see at once.
+const ROUTINE_READINGS_MAX: usize = 4;
+
 /// The accepted record in an encoded entry.
 pub(crate) fn record_in(leaf: &[u8]) -> Option<Record> {
     signed_record_in(leaf).map(|(_, record)| record)
@@ -60,10 +63,12 @@ pub(super) fn changes_bills(body: &EventBody) -> bool {
 }
 
 pub(super) fn is_routine(action: &Action) -> bool {
+    if let Action::SubmitReadings(readings) = action {
+        return readings.len() <= ROUTINE_READINGS_MAX;
+    }
     matches!(
         action,
-        Action::SubmitReadings(_)
-            | Action::Deposit { .. }
+        Action::Deposit { .. }
             | Action::PlaceOrders(_)
             | Action::PlaceOrdersWith(_)
             | Action::PlaceImmediate(_)

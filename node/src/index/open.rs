@@ -91,6 +91,8 @@ impl Index {
             leaves: 0,
             stored: [StoredLeaf::default(); BUNDLE_LEAVES],
             revised: 0,
+            past_read: 0,
+            next_readings: Map::new(),
             office_changed: 0,
             has_traffic: false,
         }

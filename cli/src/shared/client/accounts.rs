@@ -7,7 +7,7 @@ use wattle_client::api::{Days, Draft, SettledLine, Statement};
 use wattle_client::{Client, ClientError};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::Money;
 use wattle_office::plan::documents::{self, Detail, UnbalancedBill, Usage};
 use wattle_office::plan::payout;
@@ -15,6 +15,7 @@ use wattle_office::records::Notices;
 use wattle_office::{Park, Period};
 use wattle_reports::account::Customer;
 use wattle_reports::balance::AccountSummary;
+use wattle_reports::draft::calculated;
 use wattle_reports::invoice::Bill;
 use wattle_reports::usage::{Settled, Totals};
 
@@ -180,8 +181,36 @@ pub(crate) fn await_draft(
     participant: Option<ParticipantId>,
     last: DeliveryInterval,
 ) -> Result<bool, ClientError> {
+    Ok(open_draft(client, participant, last)?.is_some())
+}
+
+fn open_draft(
+    client: &Client,
+    participant: Option<ParticipantId>,
+    last: DeliveryInterval,
+) -> Result<Option<Draft>, ClientError> {
     let months = client.billing(participant)?.months;
-    Ok(months.iter().any(|open| open.first <= last) && client.draft(participant)?.is_some())
+    if months.iter().any(|open| open.first <= last) {
+        client.draft(participant)
+    } else {
+        Ok(None)
+    }
+}
+
+/// Like [`await_draft`], and states the draft's time if that is not the present minute.
+pub(crate) fn await_dated_draft(
+    client: &Client,
+    participant: ParticipantId,
+    last: DeliveryInterval,
+    park: &super::park::Park<'_>,
+) -> Result<(), ClientError> {
+    let minute = |time: Timestamp| time.0 / 60_000;
+    if let Some(draft) = open_draft(client, Some(participant), last)?
+        && minute(draft.calculated_ms) < minute(park.status.log_time_ms)
+    {
+        inform!("{}", calculated(draft.calculated_ms, park.offset()));
+    }
+    Ok(())
 }
 
 /// A participant's settled lines with all readings so far, as the draft bill has them.

@@ -172,6 +172,7 @@ fn month(
     let period = Period::of(Span::Month, now, park.offset());
     let first = period.first.max(park.genesis.body().first_interval);
     let contracts = client.billing(Some(tenant))?.contracts;
+    accounts::await_dated_draft(client, tenant, now, park)?;
     let total = accounts::totals(client, tenant, (first.min(now), now))?;
     Ok(Month {
         first: period.first,

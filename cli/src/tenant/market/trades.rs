@@ -12,7 +12,7 @@ use wattle_words::document::Block;
 use wattle_words::shown;
 use wattle_words::terminal::paragraph;
 
-use crate::shared::client::accounts::current_lines;
+use crate::shared::client::accounts::{await_dated_draft, current_lines};
 use crate::shared::client::park::{Park, RangeArgs, parts};
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::deliveries::{self, Delivery};
@@ -78,6 +78,7 @@ pub(crate) fn run(
     let lapsed = |from, to| client.lapsed_orders(participant, from, to);
     let lapsed = parts(period, lapsed, |all, more| all.extend(more))?;
     let first = period.0.max(park.genesis.body().first_interval);
+    await_dated_draft(&client, participant, period.1, &park)?;
     let lines = current_lines(
         &client,
         participant,

@@ -21,8 +21,8 @@ use wattle_state::billing::Draft;
 
 use crate::api::failure::Failure;
 
-/// Intervals are kept for this many participants, recent visitors first. Others see initial
-/// settlements until the next draft.
+/// Intervals are kept for this many participants, recent visitors first. Another one's visit starts
+/// a new draft.
 pub(super) const PARTICIPANTS_MAX: usize = 250;
 
 /// The facts of a participant, or under `None` those of the park.

@@ -90,7 +90,7 @@ async fn checklist(context: OfficeContext) -> Page {
     {
         return Ok(Redirect::to("/office/meters").into_response());
     }
-    let draft = context.draft(2).await?;
+    let draft = context.month_draft(2).await?;
     let alerts = alerts::of_office(&context.api).await?;
     let reconciliation = context.reconciliation(&draft).await?;
     let requests = requests::waiting(&context.api).await?.len();
@@ -239,7 +239,7 @@ async fn notices(context: OfficeContext) -> Page {
     context
         .page(move |context| {
             let notices = context.notices().ok()?;
-            Some(bills::notices(notices.as_ref(), &customers))
+            Some(bills::notices(notices.as_deref(), &customers))
         })
         .await
 }

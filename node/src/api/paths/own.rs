@@ -284,7 +284,8 @@ pub(super) fn offices() -> Vec<Route> {
             get(draft::draft),
             scoped(
                 "Get draft bills",
-                "Unclosed months on current data. Tenants may get a cached draft.",
+                "Unclosed months on current data. A tenant's draft may lack the routine readings of \
+                 the last hour, and `calculated_ms` is its time.",
             )
             .optional_query::<u64>(
                 "min_entries",

@@ -14,6 +14,7 @@ use wattle_verdict::reports::green::{Green, Origin};
 
 use crate::regulator::carbon::args::CarbonOwnArgs;
 use crate::shared::client::accounts;
+use crate::shared::client::accounts::await_dated_draft;
 use crate::shared::client::park::Park;
 use crate::shared::exports::export::of_year;
 use crate::shared::files::settings::Settings;
@@ -47,6 +48,7 @@ pub(crate) fn run(
         }
     };
     let (client, participant) = park.private_of(&args.who)?;
+    await_dated_draft(&client, participant, period.1, &park)?;
     let mut trace = GreenTrace::default();
     let mut at = period.0.max(park.genesis.body().first_interval);
     let mut log = None;

@@ -6,7 +6,9 @@ use std::sync::atomic::Ordering;
 use axum::extract::{FromRequestParts, RawQuery, State};
 use axum::http::request::Parts;
 use tokio::runtime::Handle;
-use wattle_client::api::{BillingStatus, ClosedMonth, Declarations, RegisteredTariff, Registry};
+use wattle_client::api::{
+    BillingStatus, ClosedMonth, Declarations, MonthState, RegisteredTariff, Registry,
+};
 use wattle_formats::bill::Note;
 use wattle_formats::books::Reconciliation;
 use wattle_formats::browser::BrowserKey;
@@ -31,11 +33,12 @@ use wattle_words::language::within;
 
 use super::Page;
 use crate::api::access::{AuthenticatedReader, Reader};
+use crate::api::draft::Need;
 use crate::api::failure::{Deadline, Failure, calculate};
 use crate::api::pages::{asked::PageContext, render_page};
 use crate::api::{
     Api, billing, books, changes, corrections, declarations, draft, months, reconciliation,
-    registry, requests,
+    registry,
 };
 
 /// What a meter reader's phone may open. The first page leads it to the second.
@@ -178,7 +181,7 @@ impl OfficeContext {
     pub(super) async fn debtors(&self) -> Result<Vec<Customer>, Failure> {
         let mut customers = self.customers().await?;
         if self.month().unclosed.is_some_and(|month| month.approved)
-            && let Drafted::Ready(draft) = self.draft(20).await?
+            && let Drafted::Ready(draft) = self.month_draft(20).await?
         {
             for customer in &mut customers {
                 customer.add_approved(&draft, self.park().today());
@@ -216,10 +219,8 @@ impl OfficeContext {
     }
 
     /// The payment notices. It blocks, as the lookups of the archive do.
-    pub(super) fn notices(&self) -> Result<Result<Notices, Refusal>, Failure> {
-        let books = Handle::current().block_on(books::park_books(&self.api))?;
-        let waiting = Handle::current().block_on(requests::waiting(&self.api))?;
-        Ok(Notices::of(&self.ledger, &books, &waiting, self.park()))
+    pub(super) fn notices(&self) -> Result<Result<Arc<Notices>, Refusal>, Failure> {
+        draft::notices(&self.api, &self.ledger, self.park())
     }
 
     /// The key's grants. A full key that has signed in has none.
@@ -235,6 +236,19 @@ impl OfficeContext {
     /// Each attempt waits for under a second. A page that reloads itself passes on `entries`,
     /// because a busy park's draft never includes the very latest entry.
     pub(super) async fn draft(&self, attempts: u32) -> Result<Drafted, Failure> {
+        self.draft_for(attempts, Need::Exact).await
+    }
+
+    /// The same for a page that shows only the selected month.
+    pub(super) async fn month_draft(&self, attempts: u32) -> Result<Drafted, Failure> {
+        let need = match self.month().unclosed.map(|month| month.state) {
+            Some(MonthState::Running) => Need::Exact,
+            _ => Need::EndedMonths,
+        };
+        self.draft_for(attempts, need).await
+    }
+
+    async fn draft_for(&self, attempts: u32, need: Need) -> Result<Drafted, Failure> {
         if self.month().unclosed.is_none() {
             return Ok(Drafted::Unavailable);
         }
@@ -243,7 +257,7 @@ impl OfficeContext {
             .parse("entries")
             .unwrap_or(self.status.log.committed);
         for _ in 0..attempts {
-            let response = draft::response(&self.api, None, Some(entries), true).await?;
+            let response = draft::response(&self.api, None, Some(entries), need).await?;
             if !response.pending {
                 return Ok(response.draft.map_or(Drafted::Unavailable, Drafted::Ready));
             }
