@@ -2,7 +2,7 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use tr::tr;
 use wattle_formats::hash::sha256;
 use wattle_words::html::STYLE;
@@ -33,7 +33,7 @@ pub fn file() -> String {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta http-equiv="Content-Security-Policy" content=(policy);
                 title { (tr!("Verify a park's ledger")) }
-                style { (PreEscaped(STYLE)) (PreEscaped(OWN_STYLE)) }
+                style { (Html::from_already_escaped([STYLE, OWN_STYLE].concat())) }
             }
             body {
                 main id="main" {
@@ -47,9 +47,11 @@ pub fn file() -> String {
                          published for the release.", env!("CARGO_PKG_VERSION"))) }
                 }
                 script id="program" type="text/plain" { (BASE64_STANDARD.encode(PROGRAM)) }
-                script id="messages" type="application/json" { (PreEscaped(messages)) }
-                script id="worker" type="text/plain" { (PreEscaped(WORKER)) }
-                script { (PreEscaped(SCRIPT)) }
+                script id="messages" type="application/json" {
+                    (Html::from_already_escaped(messages))
+                }
+                script id="worker" type="text/plain" { (Html::from_already_escaped_const(WORKER)) }
+                script { (Html::from_already_escaped_const(SCRIPT)) }
             }
         }
     };
@@ -57,7 +59,7 @@ pub fn file() -> String {
 }
 
 /// The file pickers and the progress of the verification.
-fn selection() -> Markup {
+fn selection() -> Html {
     html! { div.card {
         div.pickers {
             div data-field="zip" {

@@ -8,7 +8,7 @@ use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use wattle_archive::increment::first_entry;
 use wattle_formats::books::ResaleLimit;
 use wattle_formats::entry::Entry;
@@ -263,7 +263,7 @@ impl Inspection {
         page::document((report, &self.verdict(report).about(report, month)), made)
     }
 
-    fn first(&self, report: &Report) -> Markup {
+    fn first(&self, report: &Report) -> Html {
         let verdict = self.verdict(report).with_bills(BillAccess::Links);
         let mut details = Document::new(String::new());
         page::add_details(&mut details, (report, &verdict), &self.now);
@@ -291,7 +291,7 @@ impl Inspection {
     }
 
     /// Links for browsing the entries, seals, participants and bills.
-    fn contents(&self, report: &Report) -> Markup {
+    fn contents(&self, report: &Report) -> Html {
         let participants = report.summary.participants.iter();
         html! {
             h2 { (message!("viewer.browse")) }
@@ -316,7 +316,7 @@ impl Inspection {
         time.map_or_else(String::new, |time| moment::time_text(time, self.offset()))
     }
 
-    fn entry(&self, index: u64) -> Markup {
+    fn entry(&self, index: u64) -> Html {
         if index < self.start() {
             return html! { p.verdict { (message!("viewer.before-cut", index)) } };
         }
@@ -342,7 +342,7 @@ impl Inspection {
     }
 
     /// The entry's inclusion proof, if it leads to a verified root.
-    fn proof(&self, index: u64) -> Option<Markup> {
+    fn proof(&self, index: u64) -> Option<Html> {
         let root = self.result().ok().filter(|report| report.is_ok())?.root?;
         let size = self.leaves.size();
         let source = &*self.source;
@@ -357,7 +357,7 @@ impl Inspection {
         } })
     }
 
-    fn list(&self, address: &str, from: usize) -> Markup {
+    fn list(&self, address: &str, from: usize) -> Html {
         let size = self.leaves.size();
         let all: Vec<u64>;
         let (entries, begin) = match address {
@@ -412,7 +412,7 @@ impl Inspection {
 }
 
 /// A report with its print button.
-fn sheet(title: &str, document: &Document) -> Markup {
+fn sheet(title: &str, document: &Document) -> Html {
     html! { article.card {
         div.title {
             h2 { bdi { (one_line(title)) } }
@@ -422,7 +422,7 @@ fn sheet(title: &str, document: &Document) -> Markup {
     } }
 }
 
-fn outcomes(codes: &[u16]) -> Markup {
+fn outcomes(codes: &[u16]) -> Html {
     let refused = codes.iter().filter_map(|code| Rejection::from_code(*code));
     let sentences: Vec<String> = refused.map(|rule| translated(rule.sentence())).collect();
     html! {

@@ -3,7 +3,7 @@
 //! The entry's `Debug` output is parsed back into a tree, so no kind of entry needs its own
 //! rendering code, and new kinds are supported automatically.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::text::one_line;
@@ -197,7 +197,7 @@ impl Tree {
     }
 
     /// The tree as a part of a page.
-    pub(crate) fn show(&self, offset: i16) -> Markup {
+    pub(crate) fn show(&self, offset: i16) -> Html {
         let text = self.amount(offset);
         if let Some(address) = self.address() {
             let name = text.or_else(|| self.inner().map(str::to_owned));

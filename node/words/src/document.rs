@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use crate::message;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::table::Table;
 use crate::terminal::{line, paragraph};
@@ -40,7 +40,7 @@ pub enum Block {
     /// Content that only the terminal shows.
     Terminal(Box<Block>),
     /// Content that only HTML shows, such as a chart.
-    Html(Markup),
+    Html(Html),
 }
 
 /// A title and a sequence of blocks.
@@ -145,7 +145,7 @@ impl Document {
     }
 
     /// The blocks as HTML, for use within another page.
-    pub fn body(&self) -> Markup {
+    pub fn body(&self) -> Html {
         html! { @for block in &self.blocks { (block.html()) "\n" } }
     }
 }
@@ -171,7 +171,7 @@ impl Block {
     }
 
     /// Renders the block as HTML.
-    pub fn html(&self) -> Markup {
+    pub fn html(&self) -> Html {
         html! { @match self {
             Block::Heading(text) => { h2 { (one_line(text)) } }
             Block::Text(text) => { p { (one_line(text)) } }

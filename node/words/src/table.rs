@@ -3,7 +3,7 @@
 use std::fmt;
 use std::io::{self, Write};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::terminal::{COLUMNS, fits_tables, wrap};
 use crate::terminal::{paragraph, shortened, width};
@@ -84,7 +84,7 @@ impl Table {
     }
 
     /// Renders the table as HTML.
-    pub fn html(&self) -> Markup {
+    pub fn html(&self) -> Html {
         html! { div.wide tabindex="0" { table {
             thead { tr { @for (name, right) in self.rows[0].iter().zip(&self.right) {
                 th.number[*right] { (name) }

@@ -1,7 +1,7 @@
 //! The self-contained page. Its script shows one screenful of the embedded data at a time, and
 //! parses a period only when it is selected. `assets/data.js` documents the rows.
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use serde::Serialize;
 use serde_json::json;
 use tr::tr;
@@ -61,7 +61,7 @@ pub(super) fn render(region: &Region<'_>) -> String {
                 meta http-equiv="Content-Security-Policy" content=(POLICY);
                 link rel="icon" href="data:,";
                 title { (title) }
-                style { (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) }
             }
             body {
                 header { div {
@@ -81,7 +81,7 @@ pub(super) fn render(region: &Region<'_>) -> String {
                     div #detail-body {}
                 }
                 (data(region))
-                script type="module" { (PreEscaped(script())) }
+                script type="module" { (Html::from_already_escaped(script())) }
             }
         }
     };
@@ -96,7 +96,7 @@ fn script() -> String {
     lines.filter(|line| !line.starts_with("import ")).collect()
 }
 
-fn overview(region: &Region<'_>) -> Markup {
+fn overview(region: &Region<'_>) -> Html {
     let (claims, leads) = region.finding_counts();
     let compared = tr!(
         "Compared {0} of {1} parks. Double claims: {2}. Leads: {3}.",
@@ -145,7 +145,7 @@ fn overview(region: &Region<'_>) -> Markup {
     }
 }
 
-fn lists() -> Markup {
+fn lists() -> Html {
     html! {
         section #by-district { h2 { (tr!("By district")) } div #districts {} }
         section #by-park tabindex="-1" {
@@ -172,7 +172,7 @@ fn lists() -> Markup {
     }
 }
 
-fn method(region: &Region<'_>) -> Markup {
+fn method(region: &Region<'_>) -> Html {
     html! {
         section {
             h2 { (tr!("About these figures")) }
@@ -204,7 +204,7 @@ fn method(region: &Region<'_>) -> Markup {
 }
 
 /// The regional totals, for readers without JavaScript.
-fn plain_totals(region: &Region<'_>) -> Markup {
+fn plain_totals(region: &Region<'_>) -> Html {
     let labels = text::labels();
     let heads = [
         "period",
@@ -248,16 +248,16 @@ fn plain_totals(region: &Region<'_>) -> Markup {
 }
 
 /// Escaping `<` keeps a park's name from ending the element.
-fn embed(id: &str, value: &impl Serialize) -> Markup {
+fn embed(id: &str, value: &impl Serialize) -> Html {
     let json = serde_json::to_string(value).expect("all keys serialize as strings");
     html! {
         script type="application/json" id={ "data-" (id) } {
-            (PreEscaped(json.replace('<', "\\u003c")))
+            (Html::from_already_escaped(json.replace('<', "\\u003c")))
         }
     }
 }
 
-fn data(region: &Region<'_>) -> Markup {
+fn data(region: &Region<'_>) -> Html {
     let detailed = region.detailed_periods();
     let parks = region.parks.iter().map(|park| {
         let it = park.stored;

@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Serialize;
 use tr::tr;
 use wattle_agent::controller::Controller;
@@ -379,7 +379,7 @@ fn write(
 }
 
 /// What the battery holds, as a line over the two days.
-fn chart(plan: &Plan, capacity: WattHours) -> Markup {
+fn chart(plan: &Plan, capacity: WattHours) -> Html {
     let first = plan.steps.first().map_or(0, |step| step.from.0);
     let points = plan.steps.iter().map(|step| {
         let later = step.from.0 + u64::from(step.quarters) - first;

@@ -1,6 +1,6 @@
 //! The closed bills in an export or in a participant's view.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::registration::ParticipantId;
 use wattle_reports::offline::LoggedAccounts;
@@ -14,7 +14,7 @@ use super::{Inspection, sheet};
 
 impl Inspection {
     /// The page of `bills/3` or `bill/3/2027-01`. Every other address of a view lists its bills.
-    pub(super) fn bill_page(&self, address: &str) -> Option<Markup> {
+    pub(super) fn bill_page(&self, address: &str) -> Option<Html> {
         let page = match (address.split_once('/'), &self.view) {
             (Some(("bill", _)), _) => self.bill(address).map(|bill| sheet(&bill.title, &bill)),
             (_, Some(_)) => return Some(self.view_page().unwrap_or_else(failure)),
@@ -27,7 +27,7 @@ impl Inspection {
         })
     }
 
-    fn view_page(&self) -> Result<Markup, String> {
+    fn view_page(&self) -> Result<Html, String> {
         let list = self.months_of(self.owner().unwrap_or_default())?;
         Ok(html! {
             p.verdict.good role="status" {
@@ -43,7 +43,7 @@ impl Inspection {
         })
     }
 
-    fn months_of(&self, id: ParticipantId) -> Result<Markup, String> {
+    fn months_of(&self, id: ParticipantId) -> Result<Html, String> {
         let customer = self.accounts()?.customer(id);
         let invoices = &customer.invoices.invoices;
         Ok(html! {
@@ -120,6 +120,6 @@ impl Inspection {
         accounts.as_ref().map_err(String::clone)
     }
 }
-fn failure(reason: String) -> Markup {
+fn failure(reason: String) -> Html {
     html! { p.verdict role="alert" { (reason) } }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::rc::Rc;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use wattle_analysis::green_trace::{GreenTrace, OpeningStocks};
 use wattle_analysis::green_use::GreenUse;
 use wattle_analysis::opening::Opening;
@@ -91,7 +91,7 @@ impl Inspection {
     }
 
     /// The choice of month and report. It starts at the last month that has ended.
-    pub(super) fn selector(&self, current: Option<Request>) -> Markup {
+    pub(super) fn selector(&self, current: Option<Request>) -> Html {
         let months = self.months();
         let end = self
             .result()
@@ -118,7 +118,7 @@ impl Inspection {
         } }
     }
 
-    pub(super) fn monthly_page(&self, request: Request) -> Markup {
+    pub(super) fn monthly_page(&self, request: Request) -> Html {
         html! {
             p.back { a href="#" { "← " (message!("viewer.whole")) } }
             (self.selector(Some(request)))

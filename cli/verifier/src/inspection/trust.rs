@@ -1,6 +1,6 @@
 //! The link to an earlier export, and the offer of the next policy.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::export::{Progress, Source};
 use wattle_formats::log::policy::Policy;
@@ -64,7 +64,7 @@ impl Inspection {
     }
 
     /// The changes of voters, with the button that accepts them.
-    pub(super) fn policy_offer(&self, report: &Report) -> Option<Markup> {
+    pub(super) fn policy_offer(&self, report: &Report) -> Option<Html> {
         if report.discarded.is_some() {
             return Some(html! { p {
                 (tr!("Keep both exports. To accept the restore, verify without the earlier one."))

@@ -1,7 +1,7 @@
 //! A chart of actual against reference values. It needs no style sheet, so it also works in a
 //! saved report.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_words::document::Block;
@@ -115,7 +115,7 @@ impl Chart {
         ]
     }
 
-    fn svg(&self, lines: &[(String, &[f64])], x_title: &str, y_title: &str, high: f64) -> Markup {
+    fn svg(&self, lines: &[(String, &[f64])], x_title: &str, y_title: &str, high: f64) -> Html {
         let power = 10_f64.powf((high / 4.0).log10().floor());
         let steps = [1.0, 2.0, 5.0].map(|factor| factor * power);
         let step = steps

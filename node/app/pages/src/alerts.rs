@@ -1,6 +1,6 @@
 //! The alert lists of a tenant's home page and of the office.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_reports::alerts::{Alert, Kind};
 use wattle_reports::labels::shown_name;
@@ -8,16 +8,16 @@ use wattle_reports::labels::shown_name;
 use crate::ui::{Icon, icon};
 
 /// A tenant's alerts, if there are any.
-pub fn tenant(alerts: &[Alert]) -> Markup {
+pub fn tenant(alerts: &[Alert]) -> Html {
     card(alerts, 3, false)
 }
 
 /// Alerts with the names of their tenants, if there are any.
-pub fn office(alerts: &[Alert]) -> Markup {
+pub fn office(alerts: &[Alert]) -> Html {
     card(alerts, 8, true)
 }
 
-fn card(alerts: &[Alert], unfolded: usize, has_names: bool) -> Markup {
+fn card(alerts: &[Alert], unfolded: usize, has_names: bool) -> Html {
     let (first, rest) = alerts.split_at(unfolded.min(alerts.len()));
     let list = |alerts: &[Alert]| html! { ul.rows { @for it in alerts { (row(it, has_names)) } } };
     html! {
@@ -33,7 +33,7 @@ fn card(alerts: &[Alert], unfolded: usize, has_names: bool) -> Markup {
     }
 }
 
-fn row(alert: &Alert, has_name: bool) -> Markup {
+fn row(alert: &Alert, has_name: bool) -> Html {
     let (symbol, color) = match alert.kind() {
         Kind::Arrears => (Icon::Alert, Some("text-bad")),
         Kind::LowBalance => (Icon::Wallet, Some("text-warn")),

@@ -1,6 +1,6 @@
 //! Authorized browsers, their limits and their revocation.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::browser::{BrowserKey, Permission, days_after};
 use wattle_formats::event::Action;
@@ -68,7 +68,7 @@ pub fn expiry_warning(
     (expires, is_office): (Timestamp, bool),
     now: Timestamp,
     utc_offset_minutes: i16,
-) -> Markup {
+) -> Html {
     let text = html! { p id="expiring" {
         (tr!("This device's access expires on {}.", date(expires, utc_offset_minutes))) " "
         @if is_office { (tr!("The registrar renews it with a new invitation.")) }
@@ -78,7 +78,7 @@ pub fn expiry_warning(
     html! { @if is_due { div.no-print { (notice(Tone::Warn, text)) } } }
 }
 
-pub(crate) fn add_device_help() -> Markup {
+pub(crate) fn add_device_help() -> Html {
     html! { section {
         h2 { (tr!("New or lost phone")) }
         p { (tr!("To add a device, ask the park office for an invitation and scan it. Revoke a \
@@ -90,11 +90,7 @@ pub(crate) fn add_device_help() -> Markup {
 
 impl Devices {
     /// The keys, each with its holder's name if `holder` gives one. `here` is the page's address.
-    pub(crate) fn list(
-        &self,
-        here: &str,
-        holder: impl Fn(&BrowserKey) -> Option<String>,
-    ) -> Markup {
+    pub(crate) fn list(&self, here: &str, holder: impl Fn(&BrowserKey) -> Option<String>) -> Html {
         if self.keys.is_empty() {
             return empty(Icon::Phone, &tr!("No device has joined yet."));
         }
@@ -126,7 +122,7 @@ impl Devices {
         self.viewer.as_ref().is_some_and(|it| it.key == key)
     }
 
-    fn revoke(&self, key: PublicKey, name: &str, here: &str) -> Markup {
+    fn revoke(&self, key: PublicKey, name: &str, here: &str) -> Html {
         let then = if self.is_viewer(key) { "/" } else { here };
         let form = Sign::plain(Action::RevokeDelegate { key }, tr!("Revoke"), then)
             .class("danger small")

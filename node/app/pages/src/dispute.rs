@@ -1,6 +1,6 @@
 //! Disputes: the section of a tenant's bill, and the parts that the office's list shares.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::DisputeThread;
 use wattle_market::interval::LocalMonth;
@@ -49,7 +49,7 @@ pub fn with_disputes(
 }
 
 /// The tenant's reason, followed by the answers.
-pub(crate) fn thread(one: &DisputeThread) -> Markup {
+pub(crate) fn thread(one: &DisputeThread) -> Html {
     html! {
         p { bdi { (one_line(&one.dispute.reason)) } }
         @for answer in &one.answers {
@@ -58,7 +58,7 @@ pub(crate) fn thread(one: &DisputeThread) -> Markup {
     }
 }
 
-pub(crate) fn status(one: &DisputeThread) -> Markup {
+pub(crate) fn status(one: &DisputeThread) -> Html {
     if one.answers.is_empty() {
         badge(Tone::Warn, &tr!("Not answered"))
     } else {
@@ -67,7 +67,7 @@ pub(crate) fn status(one: &DisputeThread) -> Markup {
 }
 
 /// What a `data-direct` form signs, or why it cannot. A link to it shows the text before signing.
-pub(crate) fn review(plan: Result<Plan, Refusal>, label: &str, then: &str) -> Markup {
+pub(crate) fn review(plan: Result<Plan, Refusal>, label: &str, then: &str) -> Html {
     match plan {
         Ok(plan) => html! {
             dl.facts { @for (name, text) in &plan.preview { dt { (name) } dd { bdi { (text) } } } }

@@ -1,6 +1,6 @@
 //! How pages show a review's doubts, and how a form confirms them.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_office::plan::{Doubt, DoubtKind};
 use wattle_office::review::Confirmed;
@@ -10,7 +10,7 @@ use crate::ui::Tone;
 
 /// Marks what a page says about a doubt with its code and kind. The content is empty if another
 /// part of the page has the text.
-pub(crate) fn marked(doubt: &Doubt, content: &Markup) -> Markup {
+pub(crate) fn marked(doubt: &Doubt, content: &Html) -> Html {
     html! { div.full data-doubt=(doubt.code.name()) data-kind=(doubt.kind.name())
     hidden[content.0.is_empty()] { (content) } }
 }
@@ -25,7 +25,7 @@ pub(crate) fn tone(doubt: &Doubt) -> Tone {
 }
 
 /// A notice for each doubt.
-pub(crate) fn list(doubts: &[Doubt]) -> Markup {
+pub(crate) fn list(doubts: &[Doubt]) -> Html {
     html! { @for doubt in doubts {
         (marked(doubt, &crate::office::message(tone(doubt), &sentence(&doubt.text))))
     } }
@@ -42,7 +42,7 @@ pub(crate) enum Checkbox {
 
 /// The checkbox that confirms the probable mistakes among some doubts, if there are any. Its value
 /// is their codes, so that it confirms none that is raised later.
-pub(crate) fn confirmation(name: &str, doubts: &[Doubt], checkbox: Checkbox) -> Markup {
+pub(crate) fn confirmation(name: &str, doubts: &[Doubt], checkbox: Checkbox) -> Html {
     let codes = Confirmed::of(doubts);
     html! { @if !codes.is_empty() { label.full.check {
         input type="checkbox" name=(name) value=(codes) required[checkbox == Checkbox::Required]

@@ -1,6 +1,6 @@
 //! A point's efficiency report, with forms for a test, a measure and opening hours.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_efficiency::chart::{Chart, Quantity};
 use wattle_efficiency::evidence::Evidence;
@@ -77,7 +77,7 @@ pub fn efficiency(page: &EfficiencyPage, evidence: &Evidence, next_evening: Date
     )
 }
 
-fn render(page: &EfficiencyPage, document: Document, test_form: Markup) -> Content {
+fn render(page: &EfficiencyPage, document: Document, test_form: Html) -> Content {
     let base = format!("/participants/{}", page.participant);
     let hours = page.report.schedule.as_ref().map(|schedule| schedule.open);
     let body = html! {
@@ -157,7 +157,7 @@ fn draw(document: &mut Document, chart: &Chart) {
     }
 }
 
-fn save(preview: &Preview, point: PointId) -> Markup {
+fn save(preview: &Preview, point: PointId) -> Html {
     let (title, button) = match preview.opening_hours {
         None if preview.measure.is_empty() => (tr!("This test is not saved yet"), tr!("Save test")),
         None => (tr!("This measure is not saved yet"), tr!("Save measure")),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{Day, SettledLine, Trade};
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Ratio};
@@ -93,7 +93,7 @@ pub fn explained(page: &Explained, billing: &Billing) -> Content {
     content(period.to_string(), &body)
 }
 
-fn of_point(point: &Point, billing: &Billing) -> Markup {
+fn of_point(point: &Point, billing: &Billing) -> Html {
     let line = &point.line;
     let sums = Day::of_lines(line.interval, std::slice::from_ref(line));
     let deliveries = billing
@@ -127,7 +127,7 @@ fn of_point(point: &Point, billing: &Billing) -> Markup {
     } }
 }
 
-fn meter(meter: &Registers, billing: &Billing) -> Markup {
+fn meter(meter: &Registers, billing: &Billing) -> Html {
     let setup = billing.meters.get(&meter.meter).cloned();
     let (asset, factor, is_parent) = setup.unwrap_or((None, Ratio::ONE, false));
     let number = asset.map_or_else(|| format!("#{}", meter.meter), |asset| one_line(&asset));
@@ -153,7 +153,7 @@ fn meter(meter: &Registers, billing: &Billing) -> Markup {
     } }
 }
 
-fn trades(all: &[Trade]) -> Markup {
+fn trades(all: &[Trade]) -> Html {
     html! {
         @if !all.is_empty() {
             ul.soft { @for trade in all { li {
@@ -170,7 +170,7 @@ fn trades(all: &[Trade]) -> Markup {
     }
 }
 
-fn amounts(settled: &Settled, sums: &Day) -> Markup {
+fn amounts(settled: &Settled, sums: &Day) -> Html {
     let line = &settled.line;
     let yuan = |nano| shown::decimal(nano, 1_000_000_000, 4);
     html! {

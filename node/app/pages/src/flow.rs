@@ -1,6 +1,6 @@
 //! The energy flow diagram: the sources and the load, joined at one bus.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_words::shown;
 
@@ -25,18 +25,18 @@ pub struct Flows {
 }
 
 /// Renders the diagram.
-pub(crate) fn diagram(flows: &Flows) -> Markup {
+pub(crate) fn diagram(flows: &Flows) -> Html {
     let grid = [tr!("To the grid"), tr!("Grid"), tr!("From the grid")];
     draw(flows, grid)
 }
 
 /// Renders an interval before settlement, when `grid_w` still includes trades with neighbors.
-pub fn unsettled(flows: &Flows) -> Markup {
+pub fn unsettled(flows: &Flows) -> Html {
     draw(flows, [tr!("Exporting"), tr!("Grid"), tr!("Importing")])
 }
 
 /// Each source has labels for outflow, no flow and inflow.
-fn draw(flows: &Flows, grid: [String; 3]) -> Markup {
+fn draw(flows: &Flows, grid: [String; 3]) -> Html {
     let solar = [(); 3].map(|()| tr!("Solar"));
     let battery = [tr!("Charging"), tr!("Battery"), tr!("Discharging")];
     let park = [tr!("To neighbors"), tr!("Neighbors"), tr!("From neighbors")];
@@ -84,11 +84,11 @@ fn draw(flows: &Flows, grid: [String; 3]) -> Markup {
     } }
 }
 
-fn wire(path: &str) -> Markup {
+fn wire(path: &str) -> Html {
     html! { path.wire d=(path) {} path.current d=(path) {} }
 }
 
-fn node(icon: Icon, x: usize, y: usize, radius: usize) -> Markup {
+fn node(icon: Icon, x: usize, y: usize, radius: usize) -> Html {
     html! {
         circle cx=(x) cy=(y) r=(radius) {}
         path.symbol d=(icon.path()) transform={ "translate(" (x - 12) " " (y - 12) ")" } {}

@@ -1,6 +1,6 @@
 //! The header, navigation and footer of every page.
 
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use tr::tr;
 use wattle_formats::registration::ParticipantId;
 use wattle_reports::labels::shown_name;
@@ -27,7 +27,7 @@ pub struct Content {
     /// Names the page in a browser's tab.
     pub title: String,
     /// The markup of the main area.
-    pub body: Markup,
+    pub body: Html,
 }
 
 /// The data for a page's header and footer.
@@ -118,7 +118,7 @@ fn render(viewer: Viewer, frame: &Frame<'_>, content: &Content, has_market: bool
 }
 
 /// The office's tabs. Every other page belongs to one of them.
-fn office(path: &str) -> Markup {
+fn office(path: &str) -> Html {
     let tabs = [
         ("", tr!("Month end")),
         ("/meters", tr!("Readings")),
@@ -142,11 +142,11 @@ fn office(path: &str) -> Markup {
     } } }
 }
 
-fn link(address: &str, symbol: Icon, name: &str, is_current: bool) -> Markup {
+fn link(address: &str, symbol: Icon, name: &str, is_current: bool) -> Html {
     html! { a href=(address) aria-current=[is_current.then_some("page")] { (icon(symbol)) (name) } }
 }
 
-fn tabs(viewer: Viewer, part: Part, path: &str, has_market: bool) -> Markup {
+fn tabs(viewer: Viewer, part: Part, path: &str, has_market: bool) -> Html {
     let mut segments = path
         .strip_prefix("/participants/")
         .unwrap_or_default()
@@ -191,7 +191,7 @@ fn tabs(viewer: Viewer, part: Part, path: &str, has_market: bool) -> Markup {
     }
 }
 
-fn menu(viewer: Viewer, reader: &str) -> Markup {
+fn menu(viewer: Viewer, reader: &str) -> Html {
     html! { details.menu {
         summary { (icon(Icon::User)) bdi { (shown_name(reader)) } }
         div {

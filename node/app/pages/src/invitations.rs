@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use qrcodegen::{QrCode, QrCodeEcc};
 use tr::tr;
 use wattle_client::api::Invitation;
@@ -128,7 +128,7 @@ impl Office {
     }
 }
 
-fn grant(page: &Office, id: &str, code: &str) -> Result<Markup, String> {
+fn grant(page: &Office, id: &str, code: &str) -> Result<Html, String> {
     let ceiling = page.ceiling().ok_or_else(not_allowed)?;
     let invitation = page.open.iter().find(|it| it.id == id).ok_or_else(closed)?;
     let request = invitation
@@ -154,7 +154,7 @@ fn grant(page: &Office, id: &str, code: &str) -> Result<Markup, String> {
     })
 }
 
-fn issue(page: &Office) -> Markup {
+fn issue(page: &Office) -> Html {
     if page.ceiling().is_none() {
         return html! { p { (not_allowed()) } };
     }
@@ -183,7 +183,7 @@ fn issue(page: &Office) -> Markup {
 }
 
 /// The page never shows the code, so the office has to get it from the tenant.
-fn request(page: &Office, invitation: &Invitation) -> Markup {
+fn request(page: &Office, invitation: &Invitation) -> Html {
     html! { section.request.no-print data-invitation=(invitation.id) {
         div.card-head {
             h2 { bdi { (tr!("Confirm a device of {}", page.name(invitation.participant))) } }
@@ -209,7 +209,7 @@ fn request(page: &Office, invitation: &Invitation) -> Markup {
 }
 
 /// A QR code with the standard margin of four modules.
-fn qr(text: &str) -> Option<Markup> {
+fn qr(text: &str) -> Option<Html> {
     let code = QrCode::encode_text(text, QrCodeEcc::Medium).ok()?;
     let size = code.size();
     let mut path = String::new();
@@ -226,7 +226,7 @@ fn qr(text: &str) -> Option<Markup> {
     })
 }
 
-fn content(actions: Markup, body: Markup) -> Content {
+fn content(actions: Html, body: Html) -> Content {
     let title = tr!("Invitations");
     let body = html! {
         link rel="stylesheet" href=(FORMS.address());
@@ -237,7 +237,7 @@ fn content(actions: Markup, body: Markup) -> Content {
     Content { title, body }
 }
 
-fn back_link() -> Markup {
+fn back_link() -> Html {
     html! { a.button.secondary href=(HERE) { (icon(Icon::Left)) (tr!("Back")) } }
 }
 

@@ -1,6 +1,6 @@
 //! What an invited browser sees. `assets/join.js` shows one `data-step` at a time.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::Invitation;
 use wattle_formats::browser::browser_key_message;
@@ -107,15 +107,15 @@ pub fn unavailable(why: Unavailable) -> Content {
     Content { title, body }
 }
 
-pub(crate) fn centered(cards: Markup) -> Markup {
+pub(crate) fn centered(cards: Html) -> Html {
     html! { link rel="stylesheet" href=(FORMS.address()); div.narrow.welcome { (cards) } }
 }
 
-pub(crate) fn head(symbol: Icon, title: &str) -> Markup {
+pub(crate) fn head(symbol: Icon, title: &str) -> Html {
     html! { (icon(symbol)) h1 tabindex="-1" { bdi { (title) } } }
 }
 
-fn form(invitation: &Invitation, park: &Hash) -> Markup {
+fn form(invitation: &Invitation, park: &Hash) -> Html {
     // The key does not exist yet, so the script inserts it.
     let placeholder = PublicKey(sha256(&[b"placeholder"]).0);
     let message = hex::encode(&browser_key_message(
@@ -141,6 +141,6 @@ fn open_in_browser() -> String {
     tr!("Tap ··· at the top right and choose Open in Browser. A chat app may not keep your key.")
 }
 
-fn account_link() -> Markup {
+fn account_link() -> Html {
     html! { a.button.secondary.block href="/mine" { (tr!("Already joined? Open your account")) } }
 }

@@ -45,7 +45,7 @@ pub mod trade;
 pub(crate) mod ui;
 mod zero_carbon;
 
-pub use maud::Markup;
+pub use maud::Html;
 pub use wattle_words::language::Language;
 
 /// Lets the texts of pages be translated. To be called once, before the first page.

@@ -1,6 +1,6 @@
 //! Upcoming auctions and clearing prices.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{Book, ClearedInterval, Level};
 use wattle_market::auction::Quote;
@@ -83,7 +83,7 @@ fn sum(levels: &[Level]) -> i64 {
 }
 
 /// The next auctions, and the curve of the first that has orders.
-pub fn auctions(all: &[Auction], utc_offset_minutes: i16) -> Markup {
+pub fn auctions(all: &[Auction], utc_offset_minutes: i16) -> Html {
     let has_orders = |auction: &&Auction| sum(&auction.book.bids) + sum(&auction.book.offers) > 0;
     let shown = all.iter().find(has_orders);
     html! {
@@ -109,7 +109,7 @@ pub fn auctions(all: &[Auction], utc_offset_minutes: i16) -> Markup {
     }
 }
 
-fn row(auction: &Auction, offset: i16) -> Markup {
+fn row(auction: &Auction, offset: i16) -> Html {
     let book = &auction.book;
     let price = |price: Option<Price>| price.map_or_else(|| "–".to_owned(), shown::price);
     let closes = moment::minute_text(book.interval.gate_closure(), offset);
@@ -131,7 +131,7 @@ fn row(auction: &Auction, offset: i16) -> Markup {
 const SLOTS_PER_TICK: i128 = 40;
 
 /// The supply and demand curves.
-fn curve(auction: &Auction, offset: i16) -> Markup {
+fn curve(auction: &Auction, offset: i16) -> Html {
     let book = &auction.book;
     let scale = Scale::covering(
         [sum(&book.bids), sum(&book.offers)]
@@ -227,7 +227,7 @@ pub(crate) fn cheapest_hours(day: &[Option<Price>]) -> Vec<(String, String)> {
 }
 
 /// The prices of the next 24 hours.
-pub fn outlook(next_day: &NextDayPrices, utc_offset_minutes: i16) -> Markup {
+pub fn outlook(next_day: &NextDayPrices, utc_offset_minutes: i16) -> Html {
     let time = |place: usize| {
         moment::day_and_time(next_day.first.plus(place as u64), utc_offset_minutes).1
     };
@@ -261,7 +261,7 @@ pub fn outlook(next_day: &NextDayPrices, utc_offset_minutes: i16) -> Markup {
 }
 
 /// Today's auction and pool prices, charted with the retail price.
-pub fn prices(day: &DayPrices) -> Markup {
+pub fn prices(day: &DayPrices) -> Html {
     if day.cleared.is_empty() {
         return retail_prices(day);
     }
@@ -292,7 +292,7 @@ pub fn prices(day: &DayPrices) -> Markup {
 }
 
 /// Today's retail price alone, if the park has one that is public.
-pub(crate) fn retail_prices(day: &DayPrices) -> Markup {
+pub(crate) fn retail_prices(day: &DayPrices) -> Html {
     if day.grid.iter().all(Option::is_none) {
         return html! {};
     }
@@ -306,7 +306,7 @@ fn retail_chart(label: String, day: &DayPrices) -> Plot {
     Plot::new(label, Unit::Price, slots).with(price_series("grid", tr!("retail price"), &day.grid))
 }
 
-fn todays_card(chart: Plot, day: &DayPrices) -> Markup {
+fn todays_card(chart: Plot, day: &DayPrices) -> Html {
     html! {
         section {
             h2 { (tr!("Today's prices")) }

@@ -1,6 +1,6 @@
 //! Sign-in and error pages, and the warning about stale data.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_market::interval::Timestamp;
 use wattle_words::language::{Language, catalog, current_language, translated};
@@ -13,11 +13,11 @@ use crate::ui::{Icon, icon};
 
 /// Puts a warning above `body` if the node's data has been stale `since` a time.
 pub fn dated(
-    body: Markup,
+    body: Html,
     since: Option<Timestamp>,
     now: Timestamp,
     utc_offset_minutes: i16,
-) -> Markup {
+) -> Html {
     let Some(since) = since else { return body };
     let warning = tr!(
         "This node is out of sync with the park. Its data is from {0} ({1} min ago) and may be \

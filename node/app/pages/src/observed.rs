@@ -1,6 +1,6 @@
 //! Figures that say whether they are measured, estimated or unknown.
 
-use maud::Markup;
+use maud::Html;
 use tr::tr;
 use wattle_formats::books::Observed;
 use wattle_words::shown;
@@ -22,7 +22,7 @@ pub(crate) fn whole_kwh(energy: i128) -> String {
 }
 
 /// The key figure of the park's emissions, which are in micrograms.
-pub(crate) fn co2_stat(co2: Observed<i128>, note: &str) -> Markup {
+pub(crate) fn co2_stat(co2: Observed<i128>, note: &str) -> Html {
     let value = text(co2, shown::tonnes);
     stat(Icon::Leaf, "grid", &tr!("CO₂ emissions"), &value, "t", note)
 }

@@ -21,7 +21,7 @@ pub mod year;
 
 use std::fmt::Display;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::registration::MeterId;
 use wattle_office::review::Effect;
@@ -51,7 +51,7 @@ const TASK: &str = "/office/tenants/task";
 /// Rows on one page of a list.
 const PAGE_ROWS: usize = 50;
 
-fn page(title: String, body: Markup) -> Content {
+fn page(title: String, body: Html) -> Content {
     let body = html! {
         link rel="stylesheet" href=(STYLE.address());
         script src=(SCRIPT.address()) defer {}
@@ -65,7 +65,7 @@ fn page(title: String, body: Markup) -> Content {
 }
 
 /// Confirms the submission that led to this page.
-fn saved(fields: &Fields) -> Markup {
+fn saved(fields: &Fields) -> Html {
     let Some(outcome) = fields.get("saved") else {
         return html! {};
     };
@@ -83,7 +83,7 @@ fn saved(fields: &Fields) -> Markup {
 }
 
 /// A text that may begin with a participant's name.
-fn name(text: &str) -> Markup {
+fn name(text: &str) -> Html {
     html! { bdi { (with_landlord(&one_line(text))) } }
 }
 
@@ -108,7 +108,7 @@ fn with_meter_number(text: String, meter: Option<MeterId>, park: Park<'_>) -> St
 }
 
 /// The first item of a kind, with the others of that kind folded beneath it.
-fn grouped(items: &[Markup]) -> Markup {
+fn grouped(items: &[Html]) -> Html {
     html! { @if let [first, rest @ ..] = items {
         (first)
         @if !rest.is_empty() { li.more { details {
@@ -135,18 +135,18 @@ pub(crate) fn sentence(text: &str) -> String {
     text
 }
 
-pub(crate) fn message(tone: Tone, text: &str) -> Markup {
+pub(crate) fn message(tone: Tone, text: &str) -> Html {
     ui::notice(tone, html! { (sentence(text)) })
 }
 
-fn facts(rows: &[(String, String)]) -> Markup {
+fn facts(rows: &[(String, String)]) -> Html {
     html! { @if !rows.is_empty() { dl.facts { @for (label, value) in rows {
         dt { (sentence(label)) } dd { (name(value)) }
     } } } }
 }
 
 /// The effect of a plan on the bills. A long list is folded.
-fn effect(effect: &Effect) -> Markup {
+fn effect(effect: &Effect) -> Html {
     const ROWS_VISIBLE: usize = 12;
     let rows = effect.rows();
     let row =
@@ -162,12 +162,12 @@ fn effect(effect: &Effect) -> Markup {
     } } }
 }
 
-fn amount(symbol: Icon, color: &str, label: &str, nano: i128) -> Markup {
+fn amount(symbol: Icon, color: &str, label: &str, nano: i128) -> Html {
     ui::stat(symbol, color, label, &shown::yuan(nano), &tr!("CNY"), "")
 }
 
 /// A link with a count, as an item of `ul.rows`.
-fn counter((address, symbol, label, count): &(&str, Icon, String, usize)) -> Markup {
+fn counter((address, symbol, label, count): &(&str, Icon, String, usize)) -> Html {
     let tone = if *count > 0 {
         Tone::Warn
     } else {
@@ -180,20 +180,20 @@ fn counter((address, symbol, label, count): &(&str, Icon, String, usize)) -> Mar
 }
 
 /// A choice of views, each with its address, its label and whether it is shown.
-fn segments(title: &str, views: &[(String, String, bool)]) -> Markup {
+fn segments(title: &str, views: &[(String, String, bool)]) -> Html {
     html! { nav.segments aria-label=(title) { @for (address, label, is_shown) in views {
         a href=(address) aria-current=[is_shown.then_some("page")] { (label) }
     } } }
 }
 
-fn hidden(fields: &Fields) -> Markup {
+fn hidden(fields: &Fields) -> Html {
     html! { @for (name, value) in fields.prefixed("") {
         input type="hidden" name=(name) value=(value);
     } }
 }
 
 /// List items, of which all but the first few are folded.
-fn collapsible_list(items: &[Markup], shown: usize) -> Markup {
+fn collapsible_list(items: &[Html], shown: usize) -> Html {
     let (first, rest) = items.split_at(shown.min(items.len()));
     html! {
         ul.rows { @for item in first { (item) } }
@@ -228,8 +228,8 @@ fn listing<'a, T: 'a>(
     all: impl IntoIterator<Item = &'a T>,
     fields: &Fields,
     text: impl Fn(&T) -> String,
-    render: impl FnOnce(&[&T]) -> Markup,
-) -> Markup {
+    render: impl FnOnce(&[&T]) -> Html,
+) -> Html {
     let wanted = fields.get("q");
     let rows = matching(all, fields, text);
     let pages = rows.len().div_ceil(PAGE_ROWS).max(1);

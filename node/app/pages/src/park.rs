@@ -7,7 +7,7 @@ mod picture;
 
 use std::sync::Arc;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{Registry, Status};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
@@ -156,7 +156,7 @@ impl<'a> Overview<'a> {
     }
 
     /// The part of the page that changes.
-    pub fn content(&self) -> Markup {
+    pub fn content(&self) -> Html {
         let park = self.park;
         let day = self.day;
         let status = &park.status;
@@ -233,7 +233,7 @@ impl<'a> Overview<'a> {
     }
 }
 
-fn emissions(year: &Year) -> Markup {
+fn emissions(year: &Year) -> Html {
     let co2 = co2_stat(year.energy(|it| it.co2_ug), &tr!("From grid electricity"));
     html! { div.stats { (co2) } }
 }

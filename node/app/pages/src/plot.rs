@@ -6,7 +6,7 @@
 
 pub(crate) mod scale;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::hash::sha256;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
@@ -228,7 +228,7 @@ impl Plot {
     }
 
     /// Renders the chart.
-    pub fn draw(&self) -> Markup {
+    pub fn draw(&self) -> Html {
         let (symbol, unit, decimals) = self.unit.format();
         let stacks = self.stacks();
         let ends = stacks.iter().flat_map(|(_, bars)| bars).map(|bar| bar.2);
@@ -314,7 +314,7 @@ impl Plot {
         .collect()
     }
 
-    fn axes(&self, scale: Scale) -> Markup {
+    fn axes(&self, scale: Scale) -> Html {
         let middle = usize::from(self.slots.len() <= CATEGORIES_MAX);
         html! {
             @for tick in scale.ticks() {
@@ -340,7 +340,7 @@ impl Plot {
         }
     }
 
-    fn data(&self, scale: Scale, stacks: &[(&'static str, Vec<Bar>)]) -> Markup {
+    fn data(&self, scale: Scale, stacks: &[(&'static str, Vec<Bar>)]) -> Html {
         let view = format!("0 0 {} 1000", self.slots.len().max(1) * SLOT);
         let gap = if self.slots.len() > CATEGORIES_MAX {
             1

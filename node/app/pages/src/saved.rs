@@ -1,6 +1,6 @@
 //! What batteries saved in a month.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_reports::savings::Saving;
 use wattle_words::shown;
@@ -15,7 +15,7 @@ pub struct Saved {
     pub milligrams_per_kwh: u32,
 }
 
-fn figure(value: &str, name: &str) -> Markup {
+fn figure(value: &str, name: &str) -> Html {
     html! { div { b { (value) } span { (name) } } }
 }
 
@@ -25,7 +25,7 @@ fn margin(margin: Option<String>) -> String {
 }
 
 /// The battery savings section of a month's page. It is empty without battery figures.
-pub(crate) fn saved(saved: &Saved) -> Markup {
+pub(crate) fn saved(saved: &Saved) -> Html {
     html! {
         @if let Some(storage) = &saved.storage {
             section {
@@ -40,7 +40,7 @@ pub(crate) fn saved(saved: &Saved) -> Markup {
     }
 }
 
-fn by_storage(storage: &Saving, milligrams_per_kwh: u32) -> Markup {
+fn by_storage(storage: &Saving, milligrams_per_kwh: u32) -> Html {
     let money = storage.money.0;
     let bought = storage.bought.0;
     let near = storage

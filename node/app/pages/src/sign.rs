@@ -1,6 +1,6 @@
 //! Forms that have the browser key sign and submit actions. `assets/page.js` runs them.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::event::Action;
 use wattle_formats::rejection::Rejection;
@@ -107,7 +107,7 @@ impl Sign {
     }
 
     /// Renders the form.
-    pub fn form(self) -> Markup {
+    pub fn form(self) -> Html {
         if let Some(obstacle) = &self.obstacle {
             return problem(obstacle);
         }
@@ -150,12 +150,12 @@ fn countersignature(actions: &[Action]) -> Option<String> {
 }
 
 /// The place where a form reports a failure.
-pub fn status() -> Markup {
+pub fn status() -> Html {
     html! { output data-offline=(unconfirmed()) {} }
 }
 
 /// An input error. A `data-direct` form shows its text without leaving the page.
-pub fn problem(text: &str) -> Markup {
+pub fn problem(text: &str) -> Html {
     notice(Tone::Bad, html! { p data-problem { (text) } })
 }
 

@@ -8,7 +8,7 @@ pub mod line;
 pub mod measured;
 pub(crate) mod payment;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{LocalMonth, Timestamp};
@@ -58,7 +58,7 @@ pub enum Stage {
 }
 
 impl Stage {
-    pub(crate) fn remark(self) -> Markup {
+    pub(crate) fn remark(self) -> Html {
         html! { @match self {
             Stage::Final => {}
             Stage::Draft => p.soft {
@@ -94,7 +94,7 @@ pub fn with_price_basis(content: Content, basis: PriceBasis, month: LocalMonth) 
 }
 
 /// Says where a month's prices come from, unless they are current.
-pub(crate) fn price_remark(basis: PriceBasis, month: LocalMonth) -> Markup {
+pub(crate) fn price_remark(basis: PriceBasis, month: LocalMonth) -> Html {
     html! { @if let Some(text) = basis.sentence(month) { div #price-basis {
         @if basis.is_unstated() { (notice(Tone::Warn, html! { p { (text) } })) }
         @else { p.soft { (text) } }
@@ -109,29 +109,29 @@ pub fn preparing() -> Content {
     Content { title, body }
 }
 
-pub(crate) fn pending() -> Markup {
+pub(crate) fn pending() -> Html {
     let text = tr!("Unbilled charges are still being calculated. Reload the page in a moment.");
     notice(Tone::Neutral, html! { p id="pending" { (text) } })
 }
 
-pub(crate) fn content(title: String, body: &Markup) -> Content {
+pub(crate) fn content(title: String, body: &Html) -> Content {
     Content {
         title,
         body: html! { link rel="stylesheet" href=(TENANT_STYLE.address()); (body) },
     }
 }
 
-pub(crate) fn back_link(address: &str, name: &str) -> Markup {
+pub(crate) fn back_link(address: &str, name: &str) -> Html {
     html! { a.back.no-print href=(address) { (icon(Icon::Left)) (name) } }
 }
 
 /// The main amount of a card.
-pub(crate) fn amount(nano: i128) -> Markup {
+pub(crate) fn amount(nano: i128) -> Html {
     html! { p.amount { span { (shown::yuan(nano)) } " " small { (tr!("CNY")) } } }
 }
 
 /// A card's heading with a link to its details.
-fn card_head(title: &str, address: &str, link: &str) -> Markup {
+fn card_head(title: &str, address: &str, link: &str) -> Html {
     html! { div.card-head { h2 { (title) } a href=(address) { (link) (icon(Icon::Right)) } } }
 }
 

@@ -11,7 +11,7 @@ pub(crate) mod order;
 
 pub use fields::Fields;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{
     MeasuredInterval, OpenOrder, PoolSchedule, RegisteredPoint, Registry, SettledLine, Trade,
@@ -300,7 +300,7 @@ impl Account {
     }
 
     /// A form that leads to the [review](form_review) of this name.
-    fn form(&self, name: &str, point: PointId, button: String, inputs: Markup) -> Markup {
+    fn form(&self, name: &str, point: PointId, button: String, inputs: Html) -> Html {
         html! { form.form data-direct action=(self.path(&format!("/{name}"))) {
             input type="hidden" name="point" value=(point.0);
             (inputs)
@@ -310,7 +310,7 @@ impl Account {
     }
 }
 
-fn review_page(title: String, back: &str, content: Markup) -> Content {
+fn review_page(title: String, back: &str, content: Html) -> Content {
     let body = html! {
         link rel="stylesheet" href=(FORMS.address());
         div.narrow.review {
@@ -322,7 +322,7 @@ fn review_page(title: String, back: &str, content: Markup) -> Content {
 }
 
 /// The doubts about an order or some prices, or else the first remark.
-fn price_warnings(reviewed: &Reviewed) -> Markup {
+fn price_warnings(reviewed: &Reviewed) -> Html {
     let warning = |tone: Tone, text: &str, may_be_typo: bool| {
         notice(
             tone,

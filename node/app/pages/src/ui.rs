@@ -1,6 +1,6 @@
 //! The components that all pages share. Their styles are in `assets/style.css`.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use wattle_reports::labels::shown_name;
 
 /// A decorative line icon.
@@ -116,23 +116,23 @@ impl Tone {
 }
 
 /// An icon in the color of the surrounding text.
-pub(crate) fn icon(icon: Icon) -> Markup {
+pub(crate) fn icon(icon: Icon) -> Html {
     html! { svg.icon viewBox="0 0 24 24" aria-hidden="true" { path d=(icon.path()) {} } }
 }
 
 /// A short status.
-pub(crate) fn badge(tone: Tone, text: &str) -> Markup {
+pub(crate) fn badge(tone: Tone, text: &str) -> Html {
     html! { span.badge.(tone.style().0) { (text) } }
 }
 
 /// A highlighted message.
-pub(crate) fn notice(tone: Tone, content: Markup) -> Markup {
+pub(crate) fn notice(tone: Tone, content: Html) -> Html {
     let (class, symbol) = tone.style();
     html! { div.notice.(class) { (icon(symbol)) div { (content) } } }
 }
 
 /// The placeholder for a list or chart without data.
-pub(crate) fn empty(symbol: Icon, text: &str) -> Markup {
+pub(crate) fn empty(symbol: Icon, text: &str) -> Html {
     html! { div.empty { (icon(symbol)) p { (text) } } }
 }
 
@@ -144,7 +144,7 @@ pub(crate) fn stat(
     value: &str,
     unit: &str,
     note: &str,
-) -> Markup {
+) -> Html {
     html! { div.stat.(color) {
         span { (icon(symbol)) (label) }
         p { b { (value) } " " small { (unit) } }
@@ -153,7 +153,7 @@ pub(crate) fn stat(
 }
 
 /// The title row of a page.
-pub(crate) fn heading(title: &str, subtitle: &str, actions: Markup) -> Markup {
+pub(crate) fn heading(title: &str, subtitle: &str, actions: Html) -> Html {
     html! { div.title {
         div {
             h1 { bdi { (shown_name(title)) } }

@@ -1,6 +1,6 @@
 //! The way to zero carbon: one bar with the park's own supply, its purchases and the goal.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::books::Observed;
 use wattle_reports::year::{Year, YearMonth, ZeroCarbonGap};
@@ -13,7 +13,7 @@ use crate::observed::{text, whole_kwh};
 const PARTS: [(&str, &str); 3] = [("sun", "own"), ("park", "bought"), ("grid", "remainder")];
 
 /// The year's card. `actions` are the reader's next steps.
-pub(crate) fn card(year: &Year, actions: Markup) -> Markup {
+pub(crate) fn card(year: &Year, actions: Html) -> Html {
     let Some((gap, period)) = year.zero_carbon_gap().zip(year.read_period()) else {
         return html! {};
     };
@@ -63,7 +63,7 @@ pub(crate) fn card(year: &Year, actions: Markup) -> Markup {
     } }
 }
 
-fn bar(gap: &ZeroCarbonGap) -> Markup {
+fn bar(gap: &ZeroCarbonGap) -> Html {
     let percent = |energy: i128| format!("{}%", shown::fixed(energy * 10_000 / gap.used_wh, 2));
     let starts = [0, gap.own_wh, gap.own_wh + gap.bought_wh];
     let goal = format!("{CLEAN_PERCENT_MIN}%");
@@ -77,7 +77,7 @@ fn bar(gap: &ZeroCarbonGap) -> Markup {
     } }
 }
 
-fn rules(gap: &ZeroCarbonGap, is_measured: bool) -> Markup {
+fn rules(gap: &ZeroCarbonGap, is_measured: bool) -> Html {
     let carbon = Observed::new(Some(gap.carbon_per_energy), is_measured);
     html! { details {
         summary { (tr!("What counts, and the national limits")) }

@@ -1,7 +1,7 @@
 //! The landlord's merchant code as an image.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use maud::{Markup, html};
+use maud::{Html, html};
 use qrcodegen::{QrCode, QrCodeEcc};
 use tr::tr;
 use wattle_market::units::Money;
@@ -22,7 +22,7 @@ pub fn needs_transfer(amount: i128) -> bool {
 
 /// The code beside the payee's name and a caption. It is a PNG, because a phone cannot save an SVG
 /// to its album. Without a code, nothing is shown.
-pub fn figure(code: &str, payee: &str, caption: &Markup) -> Markup {
+pub fn figure(code: &str, payee: &str, caption: &Html) -> Html {
     html! { @if let Some(address) = data_url(code) { figure.payment-code {
         img src=(address) alt=(tr!("Payment code"));
         figcaption { b { bdi { (one_line(payee)) } } (caption) }

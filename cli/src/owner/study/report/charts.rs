@@ -1,6 +1,6 @@
 //! The charts of a typical day and of the months, side by side.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_pages::plot::{Plot, Series, Slot, Unit};
 use wattle_reports::daily::Measure;
@@ -44,7 +44,7 @@ fn slot(title: String, has_tick: bool) -> Slot {
 }
 
 /// Consumption by source above zero, and sales below, as on the tenants' web pages.
-fn chart(title: String, unit: Unit, divisor: i64, parts: Vec<(Slot, Energy)>) -> Markup {
+fn chart(title: String, unit: Unit, divisor: i64, parts: Vec<(Slot, Energy)>) -> Html {
     let (slots, energies): (Vec<Slot>, Vec<Energy>) = parts.into_iter().unzip();
     let height = |it: &Energy| it.used + it.sold_park + it.sold_grid;
     let visible = energies.iter().map(height).max().unwrap_or(0) / 500;
@@ -86,7 +86,7 @@ pub(super) fn with_investment(appraisal: &Appraisal) -> Block {
     Block::Html(html! { div.charts { (day) (year) } })
 }
 
-fn supply(title: String, unit: Unit, slots: Vec<Slot>, parts: &[Supply]) -> Markup {
+fn supply(title: String, unit: Unit, slots: Vec<Slot>, parts: &[Supply]) -> Html {
     let bars = |color, name, of: fn(&Supply) -> i64| {
         let is_visible = parts.iter().any(|it| of(it) > it.import_before / 500);
         Series::bars(

@@ -1,6 +1,6 @@
 //! The recommended plan, in one terminal screen and one chart.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_market::units::Money;
 use wattle_reports::zero_carbon::{CLEAN_PERCENT_MIN, ZeroCarbonGap};
@@ -321,7 +321,7 @@ fn also_assumed(study: &Study, plan: &Plan) -> String {
 }
 
 /// One bar for today and one after each step, with the goal across them.
-fn chart(plan: &Plan) -> Markup {
+fn chart(plan: &Plan) -> Html {
     let names = plan
         .steps
         .iter()

@@ -1,6 +1,6 @@
 //! The page on the way to zero carbon.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_words::document::{Block, Document};
 use wattle_words::shown;
@@ -128,7 +128,7 @@ fn cells(step: &Step, study: &Study) -> [String; 4] {
 }
 
 /// A waterfall from today's emissions to zero. A battery's losses can make its step go back.
-fn chart(study: &Study) -> Markup {
+fn chart(study: &Study) -> Html {
     let steps = &study.zero_carbon.steps;
     let total = steps.iter().map(|it| it.removed_kg).sum::<i128>().max(1);
     let percent = |kg: i128| format!("{}%", shown::decimal(100 * kg.clamp(0, total), total, 2));

@@ -1,6 +1,6 @@
 //! All bills of a month, and their downloads.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_market::interval::LocalMonth;
 use wattle_office::Fields;
@@ -119,7 +119,7 @@ pub fn notices(notices: Result<&Notices, &Refusal>, customers: &[Customer]) -> C
     page(title, body)
 }
 
-pub(super) fn totals(list: &BillList) -> Markup {
+pub(super) fn totals(list: &BillList) -> Html {
     let count = shown::grouped(list.rows.len() as u128);
     html! { div.stats {
         (amount(Icon::Wallet, "park", &tr!("Charged to tenants"), list.charged))
@@ -131,7 +131,7 @@ pub(super) fn totals(list: &BillList) -> Markup {
 }
 
 /// With `has_sheet`, a script fills in the amounts of the billing sheet, which the browser keeps.
-pub(super) fn table(list: &BillList, fields: &Fields, has_sheet: bool) -> Markup {
+pub(super) fn table(list: &BillList, fields: &Fields, has_sheet: bool) -> Html {
     let rows = |rows: &[&BillRow]| {
         html! { div.wide tabindex="0" { table {
             thead { tr {
@@ -169,7 +169,7 @@ pub(super) fn address(file: &str, month: LocalMonth) -> String {
     format!("/office/bills/download?month={month}&file={file}")
 }
 
-pub(super) fn downloads(file: &str, month: LocalMonth) -> Markup {
+pub(super) fn downloads(file: &str, month: LocalMonth) -> Html {
     html! { @for (extension, label) in [("xlsx", "Excel"), ("csv", "CSV")] {
         a.button.secondary.small href=(address(&format!("{file}.{extension}"), month)) {
             (ui::icon(Icon::Download)) (label)

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{BackupStatus, Fault};
 use wattle_client::api::{DraftMonth, FlagKind, MonthState};
@@ -143,13 +143,13 @@ impl Checklist<'_> {
     }
 
     /// Every page also warns shortly before this date.
-    fn renewal(&self) -> Markup {
+    fn renewal(&self) -> Html {
         html! { @if let Some(expires) = self.key_expires { p.soft data-renewal {
             (tr!("This device's access expires on {}.", Date::of(expires, self.park.offset()))) " " (tr!("The registrar renews it with a new invitation."))
         } } }
     }
 
-    fn backup(&self) -> Markup {
+    fn backup(&self) -> Html {
         html! { p.soft data-backup { @if let Some(age) = self.backup.age_s {
             (tr!("Last backup: {} min ago", age / 60))
         } } }
@@ -331,7 +331,7 @@ impl Checklist<'_> {
         }
     }
 
-    fn follow_up(&self, reconciled: Option<&Reconciliation>) -> Markup {
+    fn follow_up(&self, reconciled: Option<&Reconciliation>) -> Html {
         let offline = self
             .alerts
             .iter()
@@ -378,7 +378,7 @@ impl Checklist<'_> {
 
 impl Step {
     /// The step at the top of the page.
-    fn banner(&self) -> Markup {
+    fn banner(&self) -> Html {
         html! { section.next-step data-next=(self.id) {
             div {
                 span.soft { (tr!("Next step")) }
@@ -391,7 +391,7 @@ impl Step {
         } }
     }
 
-    fn item(&self, is_current: bool) -> Markup {
+    fn item(&self, is_current: bool) -> Html {
         let details = html! {
             p.soft { (sentence(&self.text)) }
             @if !self.links.is_empty() { div.actions {
@@ -407,7 +407,7 @@ impl Step {
     }
 }
 
-fn fault_card(id: &str, title: &str, faults: &[&Fault]) -> Markup {
+fn fault_card(id: &str, title: &str, faults: &[&Fault]) -> Html {
     html! { @if !faults.is_empty() { section id=(id) {
         h2 { (title) }
         ul.rows { @for fault in faults { li data-fault=(fault.code.name()) {

@@ -1,6 +1,6 @@
 //! The list of disputes, in which the office answers them.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::DisputeThread;
 use wattle_office::plan::dispute;
@@ -39,7 +39,7 @@ pub fn list(all: &[DisputeThread], fields: &Fields, park: Park<'_>) -> Content {
     page(tr!("Disputes"), body)
 }
 
-pub(super) fn card(one: &DisputeThread, title: &str) -> Markup {
+pub(super) fn card(one: &DisputeThread, title: &str) -> Html {
     let month = one.dispute.month;
     let entry = one.dispute.event;
     html! { section data-dispute=(entry) {

@@ -1,6 +1,6 @@
 //! The review of a draft, its approval and the withdrawal of that approval.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{Draft, DraftMonth, MonthState};
 use wattle_formats::bill::LineKind;
@@ -129,7 +129,7 @@ pub fn render(
 
 /// The comparison with the billing sheet, which a script puts into the draft's page. Its amounts
 /// belong in the table of bills, and its checkbox to the form that approves the month.
-pub fn comparison(comparison: &Comparison, draft: &DraftMonth) -> Markup {
+pub fn comparison(comparison: &Comparison, draft: &DraftMonth) -> Html {
     let (_, differing) = comparison.counts();
     let has_failures = !comparison.failures().is_empty();
     let tone = if differing > 0 || has_failures || !comparison.has_amounts() {
@@ -175,7 +175,7 @@ pub fn comparison(comparison: &Comparison, draft: &DraftMonth) -> Markup {
 }
 
 /// A placeholder that reloads the page while the draft is pending.
-pub(super) fn calculating(drafted: &Drafted, fields: &Fields) -> Markup {
+pub(super) fn calculating(drafted: &Drafted, fields: &Fields) -> Html {
     let Drafted::Pending(entries) = drafted else {
         return html! {};
     };
@@ -188,7 +188,7 @@ pub(super) fn calculating(drafted: &Drafted, fields: &Fields) -> Markup {
 }
 
 /// The month's shared energy, and the part of it that stays with the landlord.
-fn sharing(draft: &DraftMonth, month: &Reconciliation, park: Park<'_>) -> Markup {
+fn sharing(draft: &DraftMonth, month: &Reconciliation, park: Park<'_>) -> Html {
     html! { @if let Some((shared, remarks)) = shared_energy::measure(draft, month, park) {
         section #shared-energy {
             (table(&shared).html())
@@ -212,7 +212,7 @@ fn decision(
     fields: &Fields,
     records: &dyn Records,
     park: Park<'_>,
-) -> Markup {
+) -> Html {
     let month = draft.status.month;
     let is_same = is_as_reviewed(draft, fields);
     let reviewed = Fields::default()
@@ -289,7 +289,7 @@ fn decision(
 }
 
 /// A reason for each kind of warning that takes one, and a confirmation of each probable mistake.
-fn questions(overridden: &[Warning], raised: &[Doubt]) -> Markup {
+fn questions(overridden: &[Warning], raised: &[Doubt]) -> Html {
     let hint = tr!("Your reason, which the regulator sees");
     let answer = |doubt: &Doubt| {
         let label = match doubt.code {
@@ -320,7 +320,7 @@ fn questions(overridden: &[Warning], raised: &[Doubt]) -> Markup {
     }
 }
 
-fn withdrawal(month: LocalMonth) -> Markup {
+fn withdrawal(month: LocalMonth) -> Html {
     Sign::plain(
         approval::withdraw(month),
         tr!("Withdraw approval"),

@@ -1,6 +1,6 @@
 //! A form and its review. The review is repeated on current data just before signing.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_market::interval::LocalMonth;
 use wattle_office::entry::tariff::upcoming;
@@ -18,7 +18,7 @@ use crate::ui::{self, Tone};
 const DRAFT: &str = "/office/draft";
 
 /// Shows the form with `more` below it, or its review. Saving returns to the path `back`.
-pub fn render(checked: &CheckedForm, fields: &Fields, back: &str, more: &Markup) -> Content {
+pub fn render(checked: &CheckedForm, fields: &Fields, back: &str, more: &Html) -> Content {
     let reviewed = checked.reviewed();
     let effect = html! { @if let Some(it) = reviewed { (super::effect(it.effect())) } };
     let sign = |label, then: &str| Some(Sign::of(reviewed?, label, then));
@@ -30,11 +30,11 @@ type Button<'a> = &'a dyn Fn(String, &str) -> Option<Sign>;
 
 fn layout(
     form: &Form,
-    effect: &Markup,
+    effect: &Html,
     sign: Button<'_>,
     fields: &Fields,
     back: &str,
-    more: &Markup,
+    more: &Html,
 ) -> Content {
     let body = html! { div.narrow {
         (ui::heading(&form.title, &form.subject, html! {}))
@@ -57,7 +57,7 @@ pub fn other_prices(
     open: impl Iterator<Item = LocalMonth>,
     fields: &Fields,
     park: Park<'_>,
-) -> Markup {
+) -> Html {
     let (from, all) = upcoming(park);
     let months = open.chain([LocalMonth::of(from, park.offset())]);
     let to = |name, value: String| {
@@ -79,7 +79,7 @@ pub fn other_prices(
     } }
 }
 
-fn editor(form: &Form, fields: &Fields, back: &str) -> Markup {
+fn editor(form: &Form, fields: &Fields, back: &str) -> Html {
     // The month leads back to its draft.
     let has_month = form.inputs.iter().any(|it| it.name == "month");
     let month = fields
@@ -102,7 +102,7 @@ fn editor(form: &Form, fields: &Fields, back: &str) -> Markup {
     } }
 }
 
-fn input(input: &Input) -> Markup {
+fn input(input: &Input) -> Html {
     let Input {
         name,
         value,
@@ -139,13 +139,7 @@ fn input(input: &Input) -> Markup {
     } }
 }
 
-fn review(
-    review: &Review,
-    effect: &Markup,
-    sign: Button<'_>,
-    fields: &Fields,
-    back: &str,
-) -> Markup {
+fn review(review: &Review, effect: &Html, sign: Button<'_>, fields: &Fields, back: &str) -> Html {
     let is_confirmed =
         unconfirmed(&review.doubts, Confirmed::in_field(fields.get("checked"))).is_empty();
     let step = |name| fields.clone().with("checked", "").with("step", name);

@@ -1,6 +1,6 @@
 //! The meter reader's list, and the meters that have stopped reporting.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::DeliveryInterval;
@@ -68,7 +68,7 @@ pub fn offline(alerts: &[Alert], fields: &Fields) -> Content {
 }
 
 /// A meter's last readings, each with a link to its correction.
-pub fn history(meter: MeterId, read: &MeterRead<'_>, park: Park<'_>) -> Markup {
+pub fn history(meter: MeterId, read: &MeterRead<'_>, park: Park<'_>) -> Html {
     html! { section data-history {
         h2 { (tr!("Recent readings")) }
         ul.rows { @for (reading, is_open) in read.history().take(5) { li {
@@ -104,7 +104,7 @@ pub(super) enum View {
     Offline,
 }
 
-pub(super) fn frame(current: View, fields: &Fields, body: &Markup) -> Content {
+pub(super) fn frame(current: View, fields: &Fields, body: &Html) -> Content {
     let views = [
         (View::Sheet, "sheet", tr!("Billing sheet")),
         (View::Round, "meters?show=manual", tr!("By hand")),

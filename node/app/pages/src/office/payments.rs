@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::registration::ParticipantId;
@@ -118,7 +118,7 @@ fn rows<'a>(
     all
 }
 
-fn row(payment: &PaymentRow<'_>, records: &dyn Records, park: Park<'_>) -> Markup {
+fn row(payment: &PaymentRow<'_>, records: &dyn Records, park: Park<'_>) -> Html {
     let tenant = park.name(payment.participant).unwrap_or_default();
     let is_reversible = payment.unconfirmed.is_some_and(|it| !it.traded);
     html! { li data-participant=(payment.participant)
@@ -137,12 +137,7 @@ fn row(payment: &PaymentRow<'_>, records: &dyn Records, park: Park<'_>) -> Marku
     } }
 }
 
-fn reverse(
-    payment: &PaymentRow<'_>,
-    tenant: &str,
-    records: &dyn Records,
-    park: Park<'_>,
-) -> Markup {
+fn reverse(payment: &PaymentRow<'_>, tenant: &str, records: &dyn Records, park: Park<'_>) -> Html {
     let action = reversal(
         payment.participant,
         payment.amount,

@@ -1,6 +1,6 @@
 //! A month's reconciliation as a card.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::books::{BillCheck, Check, Overcharge, OverchargeObstacle, Reconciliation};
 use wattle_market::units::Money;
@@ -15,7 +15,7 @@ use super::{collapsible_list, grouped, message, name, with_meter_number};
 use crate::ui::{self, Icon, Tone};
 
 /// Whether the month reconciles and whether anyone is overcharged, in one line.
-pub(super) fn verdict(month: &Reconciliation, park: Park<'_>) -> Markup {
+pub(super) fn verdict(month: &Reconciliation, park: Park<'_>) -> Html {
     let report = ReconciliationReport::among(month, &park.registry.participants);
     let failed = month.failures().count() + month.failed_bills().count();
     let checks = match failed {
@@ -41,7 +41,7 @@ pub(super) fn verdict(month: &Reconciliation, park: Park<'_>) -> Markup {
 }
 
 /// The result, disputes, failures by kind, picture and key figures. The balances are folded.
-pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
+pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Html {
     let report = ReconciliationReport::among(month, &park.registry.participants);
     let failure = |check: &&Check| {
         let (remedy, command) = remedy_in(month, check.code);
@@ -86,7 +86,7 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         .into_iter()
         .chain(failures);
     let kinds = kinds.filter(|it| !it.is_empty()).map(|it| grouped(&it));
-    let items: Vec<Markup> = disputes.chain(kinds).collect();
+    let items: Vec<Html> = disputes.chain(kinds).collect();
     let period = PeriodExcess::of(std::slice::from_ref(month));
     let mut obstacles = month.overcharge.iter().flat_map(|it| &it.obstacles);
     let needs_line = obstacles.any(|it| *it == OverchargeObstacle::DemandLine);
@@ -138,7 +138,7 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
 }
 
 /// Two bars of equal length: where it came from, and where it went.
-fn picture(picture: &Picture) -> Markup {
+fn picture(picture: &Picture) -> Html {
     html! { figure data-picture {
         figcaption { h3 { (picture.title) } b { (picture.total) } }
         (legend(&picture.sources))
@@ -150,7 +150,7 @@ fn picture(picture: &Picture) -> Markup {
     } }
 }
 
-fn bar(shares: &[Share], top: u8) -> Markup {
+fn bar(shares: &[Share], top: u8) -> Html {
     let starts = shares.iter().scan(0, |end, it| {
         Some(std::mem::replace(end, *end + it.basis_points))
     });
@@ -159,7 +159,7 @@ fn bar(shares: &[Share], top: u8) -> Markup {
     } }
 }
 
-fn legend(shares: &[Share]) -> Markup {
+fn legend(shares: &[Share]) -> Html {
     html! { dl { @for share in shares {
         div { dt.swatch.(share.color) { (share.label) } dd { (share.value) } }
     } } }

@@ -1,6 +1,6 @@
 //! Printable payment reminders, with one sheet for each tenant.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::record::PaymentOptions;
 use wattle_reports::account::Customer;
@@ -32,7 +32,7 @@ pub fn page(customers: &[Customer], options: &PaymentOptions, today: Date) -> Co
     super::page(title, body)
 }
 
-fn sheet(customer: &Customer, dues: &Dues, options: &PaymentOptions, today: Date) -> Markup {
+fn sheet(customer: &Customer, dues: &Dues, options: &PaymentOptions, today: Date) -> Html {
     let remittance = Remittance {
         customer,
         options,

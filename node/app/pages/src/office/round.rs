@@ -1,6 +1,6 @@
 //! The page of a reading round, and its review. `assets/round.js` keeps the typed values.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_office::directory::ListedMeter;
 use wattle_office::entry::Input;
@@ -41,7 +41,7 @@ pub fn reader_page(buildings: &[Building], fields: &Fields, park: Park<'_>) -> C
     super::page(title, body)
 }
 
-fn form(buildings: &[Building], fields: &Fields, park: Park<'_>) -> Markup {
+fn form(buildings: &[Building], fields: &Fields, park: Park<'_>) -> Html {
     let usual = park.time(usual_time(buildings, park)).replace(' ', "T");
     html! {
         script src=(SCRIPT.address()) defer {}
@@ -76,7 +76,7 @@ fn form(buildings: &[Building], fields: &Fields, park: Park<'_>) -> Markup {
 }
 
 /// Questions the odd rows, and offers to sign `reviewed`, which is the plan of the others.
-pub fn review(round: &CheckedRound, reviewed: &Reviewed, fields: &Fields) -> Markup {
+pub fn review(round: &CheckedRound, reviewed: &Reviewed, fields: &Fields) -> Html {
     let time = fields.get("at").unwrap_or_default();
     let then = Fields::default()
         .with("saved", 1)
@@ -138,7 +138,7 @@ pub fn review(round: &CheckedRound, reviewed: &Reviewed, fields: &Fields) -> Mar
     } }
 }
 
-fn odd_rows(round: &CheckedRound, time: &str) -> Markup {
+fn odd_rows(round: &CheckedRound, time: &str) -> Html {
     let refused = round.refused.iter().map(|(meter, problem)| {
         let form = Fields::default().with("meter", meter.id).with("at", time);
         item(
@@ -176,7 +176,7 @@ fn odd_rows(round: &CheckedRound, time: &str) -> Markup {
 }
 
 /// A row of the review, which links to its input.
-fn item(meter: &ListedMeter, content: &Markup) -> Markup {
+fn item(meter: &ListedMeter, content: &Html) -> Html {
     html! { li.flag data-meter=(meter.id) { div {
         a href={ "#meter-" (meter.id) } { (name(&meter.label())) }
         (content)
@@ -184,7 +184,7 @@ fn item(meter: &ListedMeter, content: &Markup) -> Markup {
 }
 
 /// A reading's facts on one line, without the meter and the time that they start with.
-fn values(facts: &[(String, String)]) -> Markup {
+fn values(facts: &[(String, String)]) -> Html {
     let texts = facts
         .iter()
         .skip(2)
@@ -192,7 +192,7 @@ fn values(facts: &[(String, String)]) -> Markup {
     html! { p.soft { (Vec::from_iter(texts).join(" · ")) } }
 }
 
-fn row(meter: &ListedMeter, inputs: &[Input], park: Park<'_>) -> Markup {
+fn row(meter: &ListedMeter, inputs: &[Input], park: Park<'_>) -> Html {
     let last = tr!(
         "Last: {0} on {1}",
         shown::energy(meter.latest.register),

@@ -1,6 +1,6 @@
 //! The Settings page: what applies to the whole park, each with the form that changes it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::Price;
@@ -47,11 +47,11 @@ pub(super) fn address(form: &str) -> String {
     format!("{HERE}?form={form}")
 }
 
-fn link(address: &str, label: &str) -> Markup {
+fn link(address: &str, label: &str) -> Html {
     html! { a.button.secondary.small href=(address) { (label) } }
 }
 
-fn payee(customer: Option<&Customer>, park: Park<'_>) -> Markup {
+fn payee(customer: Option<&Customer>, park: Park<'_>) -> Html {
     let payee = customer.map(|it| it.landlord.clone()).unwrap_or_default();
     let mut rows = vec![
         (tr!("Legal name"), payee.legal_name),
@@ -74,7 +74,7 @@ fn payee(customer: Option<&Customer>, park: Park<'_>) -> Markup {
     } }
 }
 
-fn tariffs(open: &[LocalMonth], park: Park<'_>) -> Markup {
+fn tariffs(open: &[LocalMonth], park: Park<'_>) -> Html {
     let this_month = LocalMonth::of(park.now, park.offset());
     let next = LocalMonth::of(upcoming(park).0, park.offset());
 
@@ -91,7 +91,7 @@ fn tariffs(open: &[LocalMonth], park: Park<'_>) -> Markup {
     } }
 }
 
-fn park_prices(park: Park<'_>) -> Markup {
+fn park_prices(park: Park<'_>) -> Html {
     let registry = park.registry;
     let terms = registry
         .price_schedule(park.genesis)
@@ -113,7 +113,7 @@ fn park_prices(park: Park<'_>) -> Markup {
     } }
 }
 
-fn holidays(park: Park<'_>) -> Markup {
+fn holidays(park: Park<'_>) -> Html {
     let rows = park.registry.calendars.iter().map(|calendar| {
         let days = tr!("{n} holiday" | "{n} holidays" % calendar.holidays.len());
         (calendar.year.to_string(), days)

@@ -1,6 +1,6 @@
 //! Everything about one tenant, with the ways to the forms that change it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{DisputeThread, RegisteredPoint};
 use wattle_formats::registration::ParticipantId;
@@ -57,7 +57,7 @@ pub fn page(
     super::page(title, body)
 }
 
-fn account(bills: &Bills<'_>) -> Markup {
+fn account(bills: &Bills<'_>) -> Html {
     let figures = bills.summary.figures();
     let others = figures[1..]
         .iter()
@@ -80,7 +80,7 @@ fn account(bills: &Bills<'_>) -> Markup {
 }
 
 /// The last bill of a tenant who has left, and what can be refunded before its month closes.
-fn closing(bills: &Bills<'_>, park: Park<'_>) -> Markup {
+fn closing(bills: &Bills<'_>, park: Park<'_>) -> Html {
     let id = bills.customer.id;
     let has_left = points(id, park).all(|row| row.until.is_some_and(|end| end <= park.now));
     let summary = &bills.summary;
@@ -97,7 +97,7 @@ fn closing(bills: &Bills<'_>, park: Park<'_>) -> Markup {
     } } }
 }
 
-fn contact(customer: &Customer) -> Markup {
+fn contact(customer: &Customer) -> Html {
     let party = &customer.party;
     let rows = [
         (tr!("Address and phone"), &party.address),
@@ -113,7 +113,7 @@ fn contact(customer: &Customer) -> Markup {
     } }
 }
 
-fn invitation(id: ParticipantId, devices: usize) -> Markup {
+fn invitation(id: ParticipantId, devices: usize) -> Html {
     html! { section #invitation {
         script src=(JOIN.address()) defer {}
         div.card-head {
@@ -139,7 +139,7 @@ pub(super) fn points(
         .filter(move |it| it.point.participant == tenant && it.until != Some(it.point.from))
 }
 
-pub(super) fn point(row: &RegisteredPoint, park: Park<'_>) -> Markup {
+pub(super) fn point(row: &RegisteredPoint, park: Park<'_>) -> Html {
     let point = &row.point;
     let registry = park.registry;
     let at = park.now.max(point.from);
@@ -174,7 +174,7 @@ pub(super) fn point(row: &RegisteredPoint, park: Park<'_>) -> Markup {
     } }
 }
 
-fn links(field: &str, id: u32, forms: &[(&str, String)]) -> Markup {
+fn links(field: &str, id: u32, forms: &[(&str, String)]) -> Html {
     html! { div.actions { @for (form, label) in forms {
         a.button.secondary.small href={ (TASK) "?form=" (form) "&" (field) "=" (id) } { (label) }
     } } }

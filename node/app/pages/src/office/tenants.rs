@@ -1,6 +1,6 @@
 //! The one list of tenants, with what each owes.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::registration::{Participant, ParticipantId};
@@ -196,7 +196,7 @@ pub(super) fn render(
 }
 
 /// Chooses the day of the balances, and downloads them for that day.
-fn receivables_form(date: Date, fields: &Fields) -> Markup {
+fn receivables_form(date: Date, fields: &Fields) -> Html {
     let file = |extension| {
         let address = bills::address(&format!("receivables.{extension}"), date.month());
         format!("{address}&date={date}")
@@ -214,7 +214,7 @@ fn receivables_form(date: Date, fields: &Fields) -> Markup {
     }
 }
 
-fn table(rows: &[&TenantRow<'_>], order: &str, fields: &Fields) -> Markup {
+fn table(rows: &[&TenantRow<'_>], order: &str, fields: &Fields) -> Html {
     let columns = [
         ("name", "", "ascending", tr!("Tenant")),
         ("building", "desktop", "ascending", tr!("Building")),

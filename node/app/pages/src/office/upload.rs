@@ -6,7 +6,7 @@ mod grid;
 mod readings;
 pub mod sheet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::event::Action;
 use wattle_office::Fields;
@@ -66,7 +66,7 @@ pub fn tenant_page() -> Content {
 }
 
 /// The preview of a tenant list.
-pub fn reviewed_tenants(file: Parsed, form: Option<CheckedForm>, fields: &Fields) -> Markup {
+pub fn reviewed_tenants(file: Parsed, form: Option<CheckedForm>, fields: &Fields) -> Html {
     let missing = form.iter().flat_map(|it| &it.form.missing);
     let missing = html! { @for doubt in missing { (doubts::marked(doubt, &html! {})) } };
 
@@ -81,7 +81,7 @@ fn tenant_preview(
     review: Option<Result<Review, String>>,
     signable: Option<Signable>,
     fields: &Fields,
-) -> Markup {
+) -> Html {
     let question = |text: String| Question {
         text,
         options: Vec::new(),
@@ -122,7 +122,7 @@ fn tenant_preview(
 }
 
 /// The question which of a list's rows is the main meter, if it would leave the park without one.
-pub fn main_meter_question(mut file: Parsed, names: &[String], fields: &Fields) -> Markup {
+pub fn main_meter_question(mut file: Parsed, names: &[String], fields: &Fields) -> Html {
     file.stop = Some(Question::of(&tenants::main_meter_question()));
     let preview = Preview {
         kind: Kind::Tenants,
@@ -143,7 +143,7 @@ pub fn main_meter_question(mut file: Parsed, names: &[String], fields: &Fields) 
 }
 
 /// The answers to how a list's new meters are read.
-fn read_modes(fields: &Fields) -> Markup {
+fn read_modes(fields: &Fields) -> Html {
     html! { div.choices role="radiogroup" aria-label=(tr!("How the meters are read")) {
         @for mode in ReadMode::ALL { label.check {
             input type="radio" name="read" value=(mode.name())
@@ -154,7 +154,7 @@ fn read_modes(fields: &Fields) -> Markup {
 }
 
 /// How a list's values replace recorded ones.
-fn differences(fields: &Fields) -> Markup {
+fn differences(fields: &Fields) -> Html {
     let choices = [
         ("", tr!("Replace them, unless they were corrected before")),
         ("all", tr!("Replace them all")),
@@ -184,7 +184,7 @@ pub fn too_large() -> String {
     )
 }
 
-pub(super) fn picker(target: &str, label: &str) -> Markup {
+pub(super) fn picker(target: &str, label: &str) -> Html {
     let hint = tr!(
         "CSV, XLS or XLSX, up to {} MB. You see a preview first, and nothing is recorded twice.",
         UPLOAD_BYTES_MAX >> 20
@@ -211,7 +211,7 @@ struct Signable {
     obstacle: Option<String>,
     /// The doubts that no row has asked about.
     doubts: Vec<Doubt>,
-    effect: Markup,
+    effect: Html,
 }
 
 impl Signable {
@@ -234,7 +234,7 @@ impl Signable {
     }
 
     /// What stands in the way of signing, and the effect on the bills.
-    fn status(&self, undecided: usize, has_warnings: bool) -> Markup {
+    fn status(&self, undecided: usize, has_warnings: bool) -> Html {
         let open = tr!("{n} row needs your decision." | "{n} rows need your decision." % undecided);
         let warned = tr!("Check the warnings below before you import.");
         html! {
@@ -248,7 +248,7 @@ impl Signable {
     }
 
     /// The button, after a confirmation of the doubts and of the `undecided` rows.
-    fn form(&self, label: String, then: &str, undecided: usize) -> Markup {
+    fn form(&self, label: String, then: &str, undecided: usize) -> Html {
         html! { @if self.obstacle.is_none() {
             form.form data-import {
                 (doubts::list(&self.doubts))
@@ -273,14 +273,14 @@ struct Preview {
     undecided: usize,
     signable: Signable,
     /// Questions that concern several rows.
-    questions: Markup,
-    rows: Vec<Markup>,
+    questions: Html,
+    rows: Vec<Html>,
     /// The values and labels that each row can be assigned to.
     choices: Vec<(String, String)>,
 }
 
 impl Preview {
-    fn render(self, file: &Parsed, fields: &Fields) -> Markup {
+    fn render(self, file: &Parsed, fields: &Fields) -> Html {
         html! {
             @if file.stop.is_none() { (self.summary(file)) }
             form.card.form #answers data-answers data-layout=[&file.layout] autocomplete="off" {
@@ -298,7 +298,7 @@ impl Preview {
         }
     }
 
-    fn summary(&self, file: &Parsed) -> Markup {
+    fn summary(&self, file: &Parsed) -> Html {
         let (label, path) = match self.kind {
             Kind::Readings => (tr!("Import readings"), "/office/readings"),
             Kind::Bank => (tr!("Record payments"), "/office/payments"),
@@ -318,7 +318,7 @@ impl Preview {
     }
 }
 
-fn figures(all: &[(String, String)]) -> Markup {
+fn figures(all: &[(String, String)]) -> Html {
     let changed = tr!("The ledger has changed since the preview. Check the rows again.");
     html! {
         div data-changed hidden { (message(Tone::Warn, &changed)) }
@@ -328,7 +328,7 @@ fn figures(all: &[(String, String)]) -> Markup {
 
 /// Assigns a row. The script adds the other choices on first use, since 1,000 rows can each have
 /// 1,000 of them.
-fn chooser(field: &str, label: &str, current: Option<&str>, fields: &Fields) -> Markup {
+fn chooser(field: &str, label: &str, current: Option<&str>, fields: &Fields) -> Html {
     let answer = fields.get(field);
     html! { select data-choices name=(field) aria-label=(one_line(label)) {
         @match (answer, current) {

@@ -1,6 +1,6 @@
 //! What waits for the registrar's or the treasurer's own key.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{ChangeReport, PendingNote, WaitingRequest};
 use wattle_formats::record::{Record, Request};
@@ -25,7 +25,7 @@ pub(super) fn after_sending() -> String {
 }
 
 /// Has a script reload the page once one of so many waiting requests is signed.
-pub(super) fn watch(requests: usize) -> Markup {
+pub(super) fn watch(requests: usize) -> Html {
     html! { @if requests > 0 { span hidden data-requests=(requests) {} } }
 }
 
@@ -82,7 +82,7 @@ pub fn list(
 }
 
 impl OtherItems {
-    fn sections(&self, park: Park<'_>) -> Markup {
+    fn sections(&self, park: Park<'_>) -> Html {
         let counters = [
             (
                 "/office/payments",
@@ -123,7 +123,7 @@ impl OtherItems {
 pub(super) fn layout(
     all: &[WaitingRequest],
     reopen: &dyn Fn(&Request) -> Form,
-    others: Option<Markup>,
+    others: Option<Html>,
     fields: &Fields,
 ) -> Content {
     let subtitle = tr!(
@@ -157,7 +157,7 @@ pub(super) fn layout(
     super::page(tr!("To sign"), body)
 }
 
-fn card(item: &WaitingRequest, form: &Form) -> Markup {
+fn card(item: &WaitingRequest, form: &Form) -> Html {
     let entry = item.entry;
     let needs_key = ["payout", "credit", "utility-bill"].contains(&item.request.form.as_str());
     let withdraw = Sign::plain(
@@ -191,7 +191,7 @@ fn card(item: &WaitingRequest, form: &Form) -> Markup {
     } }
 }
 
-fn note(pending: &PendingNote, reviewed: Option<Reviewed>, park: Park<'_>) -> Markup {
+fn note(pending: &PendingNote, reviewed: Option<Reviewed>, park: Park<'_>) -> Html {
     let note = &pending.note;
     let then = format!("{HERE}?saved=1");
     let sign = reviewed.map(|it| Sign::of(&it, tr!("Countersign"), &then));

@@ -2,7 +2,7 @@
 
 use std::mem::discriminant;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{DraftMonth, Flag, FlagKind, MonthState};
 use wattle_formats::books::Reconciliation;
@@ -26,7 +26,7 @@ pub(super) fn card(
     reconciled: Option<&Reconciliation>,
     problems: &[Warning],
     park: Park<'_>,
-) -> Markup {
+) -> Html {
     let mut flags = draft.flags.clone();
     flags.retain(|it| !is_reconciled(it, reconciled));
     flags.sort_by_key(|it| (!it.is_warning(), it.participant.is_some()));
@@ -63,7 +63,7 @@ pub(super) fn card(
     } }
 }
 
-fn item(flag: &Flag, draft: &DraftMonth, park: Park<'_>) -> Markup {
+fn item(flag: &Flag, draft: &DraftMonth, park: Park<'_>) -> Html {
     let link = link(flag.kind, draft.status.month, park);
     let meter = match flag.kind {
         FlagKind::Gap { meter, .. }

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::books::{Observed, narrow};
 use wattle_market::interval::LocalMonth;
@@ -76,7 +76,7 @@ pub fn page(year: &Year, years: RangeInclusive<u32>, today: &Today) -> Content {
     super::page(title, body)
 }
 
-fn next_steps(year: u32) -> Markup {
+fn next_steps(year: u32) -> Html {
     html! {
         div.actions {
             a.button.secondary href={ (HERE) "/purchase?year=" (year) } { (tr!("Add a purchase")) }
@@ -105,7 +105,7 @@ fn periods(year: &Year) -> String {
     }
 }
 
-fn money(year: &Year, today: &Today) -> Markup {
+fn money(year: &Year, today: &Today) -> Html {
     let period = year.closed_period();
     let figure = |icon, color, label: String, of| {
         let (value, note) = match (year.money(of), &period) {
@@ -140,7 +140,7 @@ fn money(year: &Year, today: &Today) -> Markup {
     }
 }
 
-fn energy(year: &Year) -> Markup {
+fn energy(year: &Year) -> Html {
     let note = match year.read_period() {
         Some(_) => String::new(),
         None => tr!("No month has its readings yet"),
@@ -163,7 +163,7 @@ fn address(month: LocalMonth) -> String {
     format!("/office?month={month}")
 }
 
-fn months(year: &Year) -> Markup {
+fn months(year: &Year) -> Html {
     let yuan = |it: Option<i128>| it.map_or("–".to_owned(), shown::yuan);
     let tonnes = |it| shown::decimal(it, 1_000_000_000_000, 1);
     let receivables = format!("/office/tenants?date={}-12-31", year.year);
@@ -228,7 +228,7 @@ fn slots(year: &Year) -> Vec<Slot> {
     year.months.iter().map(slot).collect()
 }
 
-fn money_chart(year: &Year) -> Markup {
+fn money_chart(year: &Year) -> Html {
     let title = tr!("Margin by month");
     let margins = year.months.iter().map(|it| it.margin.map(narrow));
     let plot = Plot::new(title.clone(), Unit::Money, slots(year));
@@ -239,7 +239,7 @@ fn money_chart(year: &Year) -> Markup {
     } }
 }
 
-fn energy_chart(year: &Year) -> Markup {
+fn energy_chart(year: &Year) -> Html {
     let title = tr!("Consumption by source");
     let values = |of: fn(&YearMonth) -> Observed<i128>| {
         Vec::from_iter(year.months.iter().map(|it| of(it).value().map(narrow)))

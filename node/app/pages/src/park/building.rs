@@ -3,7 +3,7 @@
 //! The drawing is 200 by 208 units. The lines of the neighbors and of the grid run through all
 //! buildings, so `park.css` draws them, at the heights below.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::registration::NodeId;
 use wattle_market::point::BuildingId;
@@ -100,7 +100,7 @@ impl Scale {
     }
 
     /// A vertical line with an arrow from one height to another. It has none without energy.
-    fn arrow(&self, color: &str, x: i64, from: i64, to: i64, energy: WattHours) -> Markup {
+    fn arrow(&self, color: &str, x: i64, from: i64, to: i64, energy: WattHours) -> Html {
         let width = 3 + i128::from(energy.0.abs()) * 11 / i128::from(self.largest);
         let half = width / 2 + 5;
         let length = 11 * (to - from).signum();
@@ -130,7 +130,7 @@ impl Site<'_> {
         self.silent_meters > 0 || self.nodes.iter().any(|it| it.state == NodeState::Offline)
     }
 
-    pub(super) fn draw(&self, scale: &Scale) -> Markup {
+    pub(super) fn draw(&self, scale: &Scale) -> Html {
         let names = Vec::from_iter(self.names.iter().map(|it| shown_name(it))).join(", ");
         html! { li.site data-building=(self.id.0) {
             (self.drawing(scale))
@@ -166,7 +166,7 @@ impl Site<'_> {
         all.into_iter().filter(|(.., energy)| energy.0 != 0)
     }
 
-    fn drawing(&self, scale: &Scale) -> Markup {
+    fn drawing(&self, scale: &Scale) -> Html {
         let (walls, panels) = SHAPES[usize::from(self.id.0) % SHAPES.len()];
         let title = tr!("Building {}", self.id.0);
         let inside = self.flows.map(|flows| {
@@ -202,7 +202,7 @@ impl Site<'_> {
     }
 
     /// Arrows for a building whose figures the reader may see, and plain connections otherwise.
-    fn lines(&self, scale: &Scale) -> Markup {
+    fn lines(&self, scale: &Scale) -> Html {
         let Some(flows) = self.flows else {
             return html! {
                 @if self.has_solar && scale.has_sun { path.rays.sun d="M70 8v38M100 2v44M130 8v38" {} }
@@ -224,7 +224,7 @@ impl Site<'_> {
 }
 
 impl NodeMark {
-    fn draw(&self) -> Markup {
+    fn draw(&self) -> Html {
         let (class, symbol, state) = match self.state {
             NodeState::Signed => ("signed", Icon::Check, tr!("node" => "signed")),
             NodeState::Unsigned => ("unsigned", Icon::Clock, tr!("node" => "not signed yet")),

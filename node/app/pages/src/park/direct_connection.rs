@@ -1,6 +1,6 @@
 //! How far the park is from the limits of a direct green connection.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::books::Observed;
 use wattle_reports::park::Ratio;
@@ -11,7 +11,7 @@ use crate::observed::text;
 use crate::ui::{Tone, badge};
 
 /// The ratios that a direct green connection must keep.
-pub(super) fn targets(ratios: [Ratio; 3], year: Option<&Year>) -> Markup {
+pub(super) fn targets(ratios: [Ratio; 3], year: Option<&Year>) -> Html {
     let is_measured = |of| year.is_none_or(|it| it.energy(of).is_measured());
     let is_use_measured = is_measured(YearMonth::solar_used);
     let is_export_measured = is_measured(YearMonth::exported) && is_measured(YearMonth::generated);
@@ -39,7 +39,7 @@ pub(super) fn targets(ratios: [Ratio; 3], year: Option<&Year>) -> Markup {
     } }
 }
 
-fn target(label: &str, ratio: Ratio, is_measured: bool) -> Markup {
+fn target(label: &str, ratio: Ratio, is_measured: bool) -> Html {
     let [width, mark] = [ratio.value, ratio.target].map(|it| format!("{}%", shown::fixed(it, 2)));
     let (color, verdict) = if !is_measured {
         ("grid", badge(Tone::Neutral, &tr!("Only estimated")))

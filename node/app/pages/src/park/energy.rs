@@ -1,6 +1,6 @@
 //! The park's key figures and day chart.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::WattHours;
@@ -34,7 +34,7 @@ pub(super) fn period(day: &ParkDay, today: DeliveryInterval, offset: i16) -> Str
     }
 }
 
-pub(super) fn figures(day: &ParkDay, has_market: bool) -> Markup {
+pub(super) fn figures(day: &ParkDay, has_market: bool) -> Html {
     let sums @ [solar, traded, savings, avoided] =
         [day.solar(), day.traded(), day.savings(), day.avoided_ug()];
     let has_estimates = day.intervals.values().any(|it| it.is_estimate);
@@ -113,7 +113,7 @@ pub(super) fn figures(day: &ParkDay, has_market: bool) -> Markup {
     }
 }
 
-pub(super) fn chart(day: &ParkDay, offset: i16) -> Markup {
+pub(super) fn chart(day: &ParkDay, offset: i16) -> Html {
     let title = tr!("Generation and load");
     let slots = Slot::intervals(day.first, DeliveryInterval::PER_DAY as usize, offset);
     let values = |of: fn(&Totals) -> Option<i64>| {
@@ -143,7 +143,7 @@ pub(super) fn chart(day: &ParkDay, offset: i16) -> Markup {
 }
 
 /// The last billed month of a park that is read by hand. Only a signed-in reader has the `year`.
-pub(super) fn billed_month(month: LocalMonth, totals: ParkTotals, year: Option<&Year>) -> Markup {
+pub(super) fn billed_month(month: LocalMonth, totals: ParkTotals, year: Option<&Year>) -> Html {
     let own = year.and_then(|it| it.months.iter().find(|own| own.month == month));
     let energy = |icon, color, label: String, energy: Option<WattHours>| match energy {
         Some(it) => stat(
@@ -170,7 +170,7 @@ pub(super) fn billed_month(month: LocalMonth, totals: ParkTotals, year: Option<&
     }
 }
 
-fn no_data_placeholder(icon: Icon) -> Markup {
+fn no_data_placeholder(icon: Icon) -> Html {
     empty(
         icon,
         &tr!(

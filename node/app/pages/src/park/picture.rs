@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::registration::MeterKind;
 use wattle_market::interval::DeliveryInterval;
@@ -27,7 +27,7 @@ const WARNINGS_MAX: usize = 5;
 /// Settlement follows an hour after delivery. An interval that is twice as old is not shown.
 const SETTLED_AGE_MAX: u64 = 2 * DeliveryInterval::PER_HOUR;
 
-pub(super) fn picture(overview: &Overview<'_>, has_market: bool) -> Markup {
+pub(super) fn picture(overview: &Overview<'_>, has_market: bool) -> Html {
     let park = overview.park;
     let flows = overview.flows.as_ref();
     let period = flows.map(|it| it.period);
@@ -156,7 +156,7 @@ fn sources(
     traded: Option<(String, WattHours)>,
     has_market: bool,
     scale: &Scale,
-) -> Markup {
+) -> Html {
     let (sharing, shared) = match traded.filter(|_| totals.shared.is_none()) {
         Some((label, energy)) => (label, Some(energy)),
         None => (tr!("Shared between neighbors"), totals.shared),
@@ -239,7 +239,7 @@ fn balance(flows: &ParkFlows, scale: &Scale) -> String {
 }
 
 /// The latest checkpoint's signatures, and the operator's warnings.
-fn ledger(park: &Park) -> Markup {
+fn ledger(park: &Park) -> Html {
     let status = &park.status;
     let offset = park.status.utc_offset_minutes;
     let problems = node::all(status, &park.registry, park.now);

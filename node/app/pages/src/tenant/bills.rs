@@ -1,6 +1,6 @@
 //! The list of a tenant's bills, notes and payments, and a single bill.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_reports::account::{Customer, Entry, EntryKind, bill_number};
@@ -40,7 +40,7 @@ pub struct Bills<'a> {
 }
 
 impl Bills<'_> {
-    fn instructions(&self, amount: i128, reference: &str, is_open: bool) -> Markup {
+    fn instructions(&self, amount: i128, reference: &str, is_open: bool) -> Html {
         let remittance = payment::Remittance {
             customer: self.customer,
             options: &self.registry.payment_options(),
@@ -86,7 +86,7 @@ pub fn overview(page: &Bills<'_>) -> Content {
 }
 
 /// The monthly bills, notes and payments, newest first.
-pub(crate) fn history(page: &Bills<'_>) -> Markup {
+pub(crate) fn history(page: &Bills<'_>) -> Html {
     let customer = page.customer;
     let links = Links(page.customer.id);
     let billed = page
@@ -169,7 +169,7 @@ pub fn sheet(document: &Document, links: Links) -> Content {
     content(document.title.clone(), &body)
 }
 
-fn summary(page: &Bills<'_>, bill: &Bill, status: Status) -> Markup {
+fn summary(page: &Bills<'_>, bill: &Bill, status: Status) -> Html {
     html! { section id="total" {
         div.card-head { h2 { (tr!("Bill total")) } (status_badge(status)) }
         (amount(bill.total))
@@ -202,7 +202,7 @@ fn summary(page: &Bills<'_>, bill: &Bill, status: Status) -> Markup {
 }
 
 /// Lines of the bill at the current address, each linking to its details.
-pub(super) fn lines<'a>(lines: impl Iterator<Item = &'a Line<'a>>) -> Markup {
+pub(super) fn lines<'a>(lines: impl Iterator<Item = &'a Line<'a>>) -> Html {
     html! { ul.rows { @for line in lines {
         (row(&format!("?line={}", line.item.key()), &html! {
             div { (line.item.label()) span.soft { (line.formula) } }
@@ -211,7 +211,7 @@ pub(super) fn lines<'a>(lines: impl Iterator<Item = &'a Line<'a>>) -> Markup {
     } } }
 }
 
-pub(crate) fn readings(bill: &Bill) -> Markup {
+pub(crate) fn readings(bill: &Bill) -> Html {
     let table = bill.readings();
     html! { @if !table.is_empty() { section.wrapped id="readings" {
         h2 { (tr!("Meter readings for {}", month_name(bill.month()))) }
@@ -219,7 +219,7 @@ pub(crate) fn readings(bill: &Bill) -> Markup {
     } } }
 }
 
-pub(super) fn remarks(bill: &Bill) -> Markup {
+pub(super) fn remarks(bill: &Bill) -> Html {
     let details = bill.details();
     html! {
         @for note in bill.notes() { p.soft { (one_line(&note)) } }
@@ -231,7 +231,7 @@ pub(super) fn remarks(bill: &Bill) -> Markup {
 }
 
 /// How a bill compares with the one before it.
-pub(super) fn change(change: &BillChange, has_prices: bool) -> Markup {
+pub(super) fn change(change: &BillChange, has_prices: bool) -> Html {
     html! { div data-change {
         p { (change.headline()) }
         dl.facts {
@@ -240,11 +240,11 @@ pub(super) fn change(change: &BillChange, has_prices: bool) -> Markup {
     } }
 }
 
-pub(super) fn row(address: &str, content: &Markup) -> Markup {
+pub(super) fn row(address: &str, content: &Html) -> Html {
     html! { li { a href=(address) { (content) (icon(Icon::Right)) } } }
 }
 
-pub(super) fn rows(mut rows: impl Iterator<Item = Markup>) -> Markup {
+pub(super) fn rows(mut rows: impl Iterator<Item = Html>) -> Html {
     html! {
         ul.rows { @for row in rows.by_ref().take(ROWS_VISIBLE) { (row) } }
         @let rest = rows.collect::<Vec<_>>();
@@ -255,7 +255,7 @@ pub(super) fn rows(mut rows: impl Iterator<Item = Markup>) -> Markup {
     }
 }
 
-fn status_badge(status: Status) -> Markup {
+fn status_badge(status: Status) -> Html {
     let (tone, text) = match status {
         Status::Running => (Tone::Neutral, tr!("In progress")),
         Status::Draft => (Tone::Neutral, tr!("Awaiting approval")),
@@ -269,7 +269,7 @@ fn status_badge(status: Status) -> Markup {
     badge(tone, &text)
 }
 
-pub(super) fn month_row(month: &BilledMonth, links: Links) -> Markup {
+pub(super) fn month_row(month: &BilledMonth, links: Links) -> Html {
     let detail = match month.status {
         Status::Due(_, date) | Status::Overdue(_, date) => tr!("Due {}", date),
         Status::Running | Status::Draft | Status::Locked => tr!("Provisional"),
@@ -284,7 +284,7 @@ pub(super) fn month_row(month: &BilledMonth, links: Links) -> Markup {
     )
 }
 
-fn payment_row(payment: &Payment) -> Markup {
+fn payment_row(payment: &Payment) -> Html {
     html! { li {
         div { (one_line(&payment.label())) }
         span.trailing {
@@ -294,7 +294,7 @@ fn payment_row(payment: &Payment) -> Markup {
     } }
 }
 
-fn notes<'a>(entries: impl Iterator<Item = &'a Entry>, links: Links) -> Markup {
+fn notes<'a>(entries: impl Iterator<Item = &'a Entry>, links: Links) -> Html {
     let entries = entries.map(|entry| {
         let label = html! {
             div { (one_line(&entry.label())) span.soft { (entry.date) } }

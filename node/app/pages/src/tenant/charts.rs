@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_reports::bands;
 use wattle_reports::daily::Measure;
@@ -69,7 +69,7 @@ pub(super) fn slots(usage: &Usage, links: Links) -> Vec<Slot> {
 }
 
 /// Consumption by source above zero and sales below, with generation and the previous period.
-pub(super) fn energy(usage: &Usage, links: Links) -> Markup {
+pub(super) fn energy(usage: &Usage, links: Links) -> Html {
     let is_day = usage.period.span == Span::Day;
     let (unit, factor) = if is_day {
         (Unit::Power, 4)
@@ -143,7 +143,7 @@ pub(super) fn peak_time(peak: &Peak, period: Period) -> String {
 }
 
 /// The key figures that apply to the tenant.
-pub(super) fn stats(usage: &Usage) -> Markup {
+pub(super) fn stats(usage: &Usage) -> Html {
     let total = &usage.total;
     let day = &usage.total.day;
     let change = usage.change_bp.map(|change| {
@@ -182,7 +182,7 @@ pub(super) fn stats(usage: &Usage) -> Markup {
 }
 
 /// The key figures of a tenant's green energy and CO₂.
-pub(super) fn footprint(footprint: &Footprint) -> Markup {
+pub(super) fn footprint(footprint: &Footprint) -> Html {
     let (label, share) = footprint.green_share();
     let green = footprint
         .green_wh

@@ -1,6 +1,6 @@
 //! The Energy page: a day, month or year.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::Invoice;
 use wattle_formats::books::View;
@@ -88,7 +88,7 @@ pub fn energy(page: &Energy) -> Content {
     content(format!("{} {}", tr!("Energy"), usage.period), &body)
 }
 
-fn chart(page: &Energy) -> Markup {
+fn chart(page: &Energy) -> Html {
     let total = &page.usage.total;
     if total.intervals == 0 {
         return empty(
@@ -108,7 +108,7 @@ fn chart(page: &Energy) -> Markup {
     }
 }
 
-fn periods(page: &Energy) -> Markup {
+fn periods(page: &Energy) -> Html {
     let period = page.usage.period;
     let (first, last) = page.available;
     let address = |span, at: DeliveryInterval| {
@@ -143,7 +143,7 @@ fn periods(page: &Energy) -> Markup {
 }
 
 /// Parts of a whole, each with its color, name, energy and a remark.
-fn shares(rows: &[(&'static str, String, i128, Option<String>)]) -> Markup {
+fn shares(rows: &[(&'static str, String, i128, Option<String>)]) -> Html {
     let whole: i128 = rows.iter().map(|row| row.2).sum();
     html! { @if whole > 0 { ul.shares {
         @for (color, name, energy, remark) in rows.iter().filter(|row| row.2 > 0) { li.(color) {
@@ -156,7 +156,7 @@ fn shares(rows: &[(&'static str, String, i128, Option<String>)]) -> Markup {
     } } }
 }
 
-fn sources(total: &Totals) -> Markup {
+fn sources(total: &Totals) -> Html {
     let row = |(color, name, of): charts::Source| (color, name, of(total).into(), None);
     let cards = [
         (tr!("Energy sources"), shares(&charts::sources().map(row))),
@@ -169,7 +169,7 @@ fn sources(total: &Totals) -> Markup {
     } }
 }
 
-fn by_band(usage: &Usage) -> Markup {
+fn by_band(usage: &Usage) -> Html {
     let rows = usage.bands.iter().map(|(band, (energy, amount))| {
         let name = band.map_or_else(|| tr!("Other prices"), bands::name);
         (
@@ -194,7 +194,7 @@ fn by_band(usage: &Usage) -> Markup {
     } } }
 }
 
-fn cost(page: &Energy) -> Markup {
+fn cost(page: &Energy) -> Html {
     let billed = page.invoice.iter().flat_map(invoice::totals);
     let figures = billed.chain(daily::costs(&page.usage.total.day));
     html! { section id="cost" {
@@ -211,7 +211,7 @@ fn cost(page: &Energy) -> Markup {
     } }
 }
 
-fn peaks(usage: &Usage) -> Markup {
+fn peaks(usage: &Usage) -> Html {
     html! { @if usage.total.peaks.len() > 1 { section id="peaks" {
         h2 { (tr!("Peak demand by metering point")) }
         ul.rows { @for peak in &usage.total.peaks { li {
@@ -224,7 +224,7 @@ fn peaks(usage: &Usage) -> Markup {
     } } }
 }
 
-fn table(usage: &Usage, links: Links) -> Markup {
+fn table(usage: &Usage, links: Links) -> Html {
     let columns = Measure::columns(&usage.total.day);
     let has_solar = usage.total.generated > 0;
     let cells = |totals: &Totals| {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{Day, DisputeThread, Invoice, MeasuredInterval, RegisteredPoint};
 use wattle_formats::record::PaymentOptions;
@@ -116,12 +116,12 @@ pub fn render(page: &Home<'_>) -> Content {
     content(tr!("Home"), &body)
 }
 
-fn facts(rows: &[(String, String)]) -> Markup {
+fn facts(rows: &[(String, String)]) -> Html {
     html! { dl.facts { @for (label, value) in rows { dt { (label) } dd { (value) } } } }
 }
 
 /// What was traded, if anything was. Contracts are unfolded while one is about to change.
-fn traded(figures: &[(String, String)], total: &Day, contracts: &[ContractStage]) -> Markup {
+fn traded(figures: &[(String, String)], total: &Day, contracts: &[ContractStage]) -> Html {
     let remark = trading::remark(total).filter(|_| !figures.is_empty());
     let texts = contracts.iter().map(|stage| &stage.text).chain(&remark);
     let is_changing = contracts.iter().any(|stage| !stage.is_steady);
@@ -152,7 +152,7 @@ fn is_off(point: &RegisteredPoint) -> bool {
 
 /// How the last bill changed, and what the tenant can do about the next. Hand-read meters have not
 /// measured this month yet, so their tenant sees that bill's trades.
-fn last_bill(page: &Home<'_>, links: Links) -> Markup {
+fn last_bill(page: &Home<'_>, links: Links) -> Html {
     let customer = &page.customer;
     let last = customer
         .invoices
@@ -192,7 +192,7 @@ fn last_bill(page: &Home<'_>, links: Links) -> Markup {
     } }
 }
 
-fn account(page: &Home<'_>, links: Links) -> Markup {
+fn account(page: &Home<'_>, links: Links) -> Html {
     let is_hand_read = page.readings.is_some();
     let credit = &page.credit;
     let summary = &page.summary;
@@ -239,7 +239,7 @@ fn account(page: &Home<'_>, links: Links) -> Markup {
     } }
 }
 
-fn latest(page: &Home<'_>) -> Markup {
+fn latest(page: &Home<'_>) -> Html {
     let watts = |energy: i64| Some(energy.saturating_mul(4));
     let flows = |load, solar, battery, grid| Flows {
         load_w: watts(load),
@@ -287,7 +287,7 @@ fn latest(page: &Home<'_>) -> Markup {
     } }
 }
 
-fn month(page: &Home<'_>, links: Links) -> Markup {
+fn month(page: &Home<'_>, links: Links) -> Html {
     let cost = &page.cost;
     let period = page.month.period;
     let title = tr!("Cost in {}", period.name());

@@ -1,6 +1,6 @@
 //! One line of a bill: its calculation and the days, intervals and readings behind it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_reports::invoice::{Basis, Bill, Item};
@@ -52,17 +52,17 @@ pub fn line(bill: &Bill, item: &Item, usage: &Usage, registry: &Registry) -> Con
     content(item.label(), &body)
 }
 
-fn basis(list: &Markup) -> Markup {
+fn basis(list: &Html) -> Html {
     html! { section id="basis" { h2 { (tr!("Calculated from")) } (list) } }
 }
 
-fn sources(links: impl IntoIterator<Item = (String, String)>) -> Markup {
+fn sources(links: impl IntoIterator<Item = (String, String)>) -> Html {
     basis(&html! { ul.rows {
         @for (address, name) in links { (row(&address, &html! { div { (name) } })) }
     } })
 }
 
-fn breakdown(bill: &Bill, item: &Item, usage: &Usage) -> Markup {
+fn breakdown(bill: &Bill, item: &Item, usage: &Usage) -> Html {
     let breakdown = bill.breakdown(item, usage);
     let is_day = usage.period.span == Span::Day;
     let address = |period| {

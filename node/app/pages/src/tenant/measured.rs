@@ -1,6 +1,6 @@
 //! What a tenant with hand-read meters sees in place of curves, peaks and trends.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::event::Reading;
 use wattle_reports::invoice::Bill;
@@ -37,7 +37,7 @@ impl HandReadings {
         content(tr!("Energy"), &body)
     }
 
-    fn last_reading(&self) -> Markup {
+    fn last_reading(&self) -> Html {
         let time =
             |it: &Reading| moment::minute_text(it.interval.next().start(), self.utc_offset_minutes);
         html! {
@@ -55,7 +55,7 @@ impl HandReadings {
         }
     }
 
-    fn billed_readings(&self) -> Markup {
+    fn billed_readings(&self) -> Html {
         html! { @if let Some(bill) = &self.bill {
             @if let Some(footprint) = bill.footprint() {
                 h2 { (month_name(bill.month())) }

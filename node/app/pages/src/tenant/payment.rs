@@ -1,6 +1,6 @@
 //! What is due, and how to pay it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::record::PaymentOptions;
 use wattle_reports::account::Customer;
@@ -22,7 +22,7 @@ pub(crate) struct Remittance<'a> {
 }
 
 /// The account's main amount with its label, and the request for payment.
-pub(super) fn headline(summary: &AccountSummary, head: impl FnOnce(&str) -> Markup) -> Markup {
+pub(super) fn headline(summary: &AccountSummary, head: impl FnOnce(&str) -> Html) -> Html {
     let (label, main) = &summary.figures()[0];
     html! {
         (head(label))
@@ -35,14 +35,14 @@ pub(super) fn headline(summary: &AccountSummary, head: impl FnOnce(&str) -> Mark
 }
 
 /// The account's other figures, as far as `is_shown` accepts their amounts.
-pub(super) fn figures(summary: &AccountSummary, mut is_shown: impl FnMut(i128) -> bool) -> Markup {
+pub(super) fn figures(summary: &AccountSummary, mut is_shown: impl FnMut(i128) -> bool) -> Html {
     html! { dl.facts { @for (label, value) in &summary.figures()[1..] { @if is_shown(*value) {
         dt { (label) } dd { (shown::money(*value)) }
     } } } }
 }
 
 impl Remittance<'_> {
-    pub(super) fn instructions(&self, is_open: bool) -> Markup {
+    pub(super) fn instructions(&self, is_open: bool) -> Html {
         let has_payee =
             !self.customer.landlord.bank_account.is_empty() || !self.options.code.is_empty();
         html! { @if !self.customer.is_landlord { details.pay open[is_open] {
@@ -57,7 +57,7 @@ impl Remittance<'_> {
     }
 
     /// Where to pay, and the reference to quote.
-    pub(crate) fn details(&self) -> Markup {
+    pub(crate) fn details(&self) -> Html {
         let payee = &self.customer.landlord;
         let phone = &self.options.phone;
         let amount = (self.amount > 0).then(|| shown::yuan(self.amount).replace(',', ""));

@@ -1,6 +1,6 @@
 //! Automatic trading: a point's standing instruction and weekly schedule for the surplus pool.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::event::{Action, ScheduleEntry};
@@ -20,7 +20,7 @@ use crate::sign::Sign;
 /// The lowest selling price and the highest buying price.
 type Limits = (Price, Option<Price>);
 
-pub(super) fn card(account: &Account, point: &RegisteredPoint, pool: &PoolHistory) -> Markup {
+pub(super) fn card(account: &Account, point: &RegisteredPoint, pool: &PoolHistory) -> Html {
     let id = point.point.id;
     let limits = (point.ask_limit, point.bid_limit);
     let entries = schedule(account, id);
@@ -247,7 +247,7 @@ fn limits_of(fields: &Fields) -> Result<Limits, String> {
     ))
 }
 
-fn limit_inputs(point: &RegisteredPoint) -> Markup {
+fn limit_inputs(point: &RegisteredPoint) -> Html {
     let ask = Some(point.ask_limit).filter(|ask| *ask > Price::ZERO);
     let input = |name, price: Option<Price>| {
         html! {
@@ -266,7 +266,7 @@ fn limit_inputs(point: &RegisteredPoint) -> Markup {
     } }
 }
 
-fn schedule_inputs(point: &RegisteredPoint) -> Markup {
+fn schedule_inputs(point: &RegisteredPoint) -> Html {
     let modes = [
         ("pause", tr!("Pause trading")),
         ("trade", tr!("Keep trading")),

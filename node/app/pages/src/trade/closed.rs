@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{SettledLine, Trade};
 use wattle_market::interval::DeliveryInterval;
@@ -36,7 +36,7 @@ pub(super) fn card(
     point: PointId,
     trades: &[Trade],
     settled: &[SettledLine],
-) -> Markup {
+) -> Html {
     let mut orders = BTreeMap::<_, Vec<&Trade>>::new();
     let mut deliveries = BTreeMap::<DeliveryInterval, Delivery>::new();
     for fill in trades.iter().filter(|fill| fill.point == point) {
@@ -119,7 +119,7 @@ impl ClosedOrder<'_> {
         (WattHours(missing_wh as i64), cost)
     }
 
-    fn row(&self, account: &Account, deliveries: &BTreeMap<DeliveryInterval, Delivery>) -> Markup {
+    fn row(&self, account: &Account, deliveries: &BTreeMap<DeliveryInterval, Delivery>) -> Html {
         let ordered = self.ordered();
         let filled = WattHours(self.0.iter().map(|fill| fill.filled.0).sum());
         let rest = WattHours(ordered.0 - filled.0);

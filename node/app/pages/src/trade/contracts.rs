@@ -1,6 +1,6 @@
 //! Solar contracts: viewing, proposing, accepting and ending them.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{ContractEstimate, RegisteredPoint};
 use wattle_formats::limits::BROWSER_NOTICE_DAYS_MAX;
@@ -33,7 +33,7 @@ pub(super) fn card(
     point: &RegisteredPoint,
     estimates: &[ContractEstimate],
     pool: &PoolHistory,
-) -> Markup {
+) -> Html {
     let id = point.point.id;
     let estimate = |contract| {
         estimates
@@ -60,7 +60,7 @@ pub(super) fn card(
 }
 
 /// Links to the proposals that await the tenant, which are far down the page or at another point.
-pub(super) fn proposals(account: &Account) -> Markup {
+pub(super) fn proposals(account: &Account) -> Html {
     html! { @for contract in &account.contracts {
         @for buyer in awaited_buyers(contract, account.now.next_open) {
             @if account.points.iter().any(|it| it.point.id == buyer) {
@@ -115,7 +115,7 @@ fn contract(
     point: PointId,
     estimate: Option<&ContractEstimate>,
     pool: &PoolHistory,
-) -> Option<Markup> {
+) -> Option<Html> {
     let offer = &contract.offer;
     let now = account.now.next_open;
     let is_seller = offer.plant == point;
@@ -189,7 +189,7 @@ fn comparison(
     buyer: Option<PointId>,
     estimate: Option<&ContractEstimate>,
     pool: &PoolHistory,
-) -> Markup {
+) -> Html {
     let comparison = Comparison::new(
         offer,
         &account.registry,
@@ -201,7 +201,7 @@ fn comparison(
     html! { div.comparison { p { b { (document.title) } } (document.body()) } }
 }
 
-fn inputs(account: &Account, plant: PointId) -> Markup {
+fn inputs(account: &Account, plant: PointId) -> Html {
     let first = earliest(account);
     let date = |days| day_and_time(first.plus(days * DAY), account.offset()).0;
     let buyers = account.registry.holders(first).into_iter();

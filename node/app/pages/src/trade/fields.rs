@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Price, WattHours};
@@ -73,7 +73,7 @@ pub(super) fn ends_too_early() -> String {
 }
 
 /// Selectors for a start and an end time.
-pub(super) fn hours((from, until): (u8, u8)) -> Markup {
+pub(super) fn hours((from, until): (u8, u8)) -> Html {
     let select = |name, first: u8, chosen| {
         html! { select name=(name) {
             @for at in first..first + 96 { option value=(at) selected[at == chosen] { (time(at)) } }
@@ -86,7 +86,7 @@ pub(super) fn hours((from, until): (u8, u8)) -> Markup {
 }
 
 /// The inputs for an order's energy and price.
-pub(super) fn amounts(quantity: &str, limit: &str) -> Markup {
+pub(super) fn amounts(quantity: &str, limit: &str) -> Html {
     let input = |name, value| {
         html! {
             input name=(name) value=(value) inputmode="decimal" autocomplete="off" required;
@@ -99,12 +99,7 @@ pub(super) fn amounts(quantity: &str, limit: &str) -> Markup {
 }
 
 /// A choice between two values.
-pub(super) fn choice(
-    name: &str,
-    legend: &str,
-    options: [(&str, String); 2],
-    chosen: &str,
-) -> Markup {
+pub(super) fn choice(name: &str, legend: &str, options: [(&str, String); 2], chosen: &str) -> Html {
     html! { fieldset.segments {
         legend.hidden { (legend) }
         @for (value, label) in options {

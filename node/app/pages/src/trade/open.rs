@@ -1,6 +1,6 @@
 //! Open orders. The ledger has one order per interval; the page shows time ranges.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::OpenOrder;
 use wattle_formats::event::{OrderChange, OrderId, OrderItem};
@@ -25,7 +25,7 @@ const ROWS_MAX: usize = 200;
 /// Orders of one submission with one price, for consecutive intervals of a day. Never empty.
 struct Range<'a>(Vec<&'a OpenOrder>);
 
-pub(super) fn orders(account: &Account, point: PointId, done: &str) -> Markup {
+pub(super) fn orders(account: &Account, point: PointId, done: &str) -> Html {
     let ranges = ranges(account, point);
     let done = match done {
         "placed" => Some(tr!("Order placed.")),
@@ -103,7 +103,7 @@ impl Range<'_> {
         self.0.iter().filter_map(|it| it.order.parse().ok())
     }
 
-    fn row(&self, account: &Account, then: &str) -> Markup {
+    fn row(&self, account: &Account, then: &str) -> Html {
         let first = self.0[0];
         let last = self.last();
         let cancel = Sign::plain(cancel(self.ids().collect()), tr!("Cancel order"), then);
@@ -159,7 +159,7 @@ fn ranges(account: &Account, point: PointId) -> Vec<Range<'_>> {
     ranges
 }
 
-pub(super) fn list<T>(all: &[T], row: impl Fn(&T) -> Markup) -> Markup {
+pub(super) fn list<T>(all: &[T], row: impl Fn(&T) -> Html) -> Html {
     let (first, rest) = all[..all.len().min(ROWS_MAX)].split_at(all.len().min(ROWS_VISIBLE));
     let rows = |part: &[T]| html! { ul.rows.signing { @for one in part { (row(one)) } } };
     html! {

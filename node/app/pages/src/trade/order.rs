@@ -1,6 +1,6 @@
 //! An order for a time range: its form, and its review against the grid's prices.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::event::OrderItem;
@@ -33,7 +33,7 @@ pub(super) fn card(
     fields: &Fields,
     pool: &PoolHistory,
     basis: PriceBasis,
-) -> Markup {
+) -> Html {
     // Orders for the next gate may be firm at once, and could then not be cancelled.
     let first = account.now.next_open.next();
     let offset = account.offset();
@@ -72,7 +72,7 @@ pub(super) fn card(
 }
 
 /// Mentions a neighbor's offer, with a link to the review of an order that takes it.
-pub(super) fn offer_notice(account: &Account, offer: &Offer) -> Markup {
+pub(super) fn offer_notice(account: &Account, offer: &Offer) -> Html {
     let offset = account.offset();
     let review = account.path(&format!(
         "/order?point={}&side=buy&day={}&from={}&until={}&quantity={}&limit={}",
@@ -96,7 +96,7 @@ pub(crate) fn form(
     (first, offset): (DeliveryInterval, i16),
     fields: &Fields,
     hint: &str,
-) -> Markup {
+) -> Html {
     let date = |at| day_and_time(at, offset).0;
     let day = date(fields.day("day", offset).unwrap_or(first));
     let start = quarter(first, offset);
@@ -195,7 +195,7 @@ pub(super) fn checked(
     plan: Plan,
     label: String,
     then: &str,
-) -> Result<Markup, String> {
+) -> Result<Html, String> {
     // A price beyond the device's limit explains a lack of collateral better.
     let lacks_funds = |it: &Refusal| it.rule == Some(Rejection::InsufficientCollateral);
     if plan.obstacle.as_ref().is_none_or(lacks_funds) {
@@ -234,7 +234,7 @@ fn check_key_limits(account: &Account, item: &OrderItem) -> Result<(), String> {
     ))
 }
 
-pub(crate) fn summary(items: &[OrderItem], place: &str, collateral: Money, offset: i16) -> Markup {
+pub(crate) fn summary(items: &[OrderItem], place: &str, collateral: Money, offset: i16) -> Html {
     let first = items[0];
     let last = items[items.len() - 1];
     let total = WattHours(items.iter().map(|it| it.quantity.0).sum());
@@ -248,7 +248,7 @@ pub(crate) fn summary(items: &[OrderItem], place: &str, collateral: Money, offse
     }
 }
 
-fn comparison(quote: &Quote, side: Side, offset: i16) -> Markup {
+fn comparison(quote: &Quote, side: Side, offset: i16) -> Html {
     let (own, grid, risk) = match side {
         Side::Buy => (
             tr!("Delivered, at most"),

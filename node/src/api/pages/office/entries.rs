@@ -5,7 +5,7 @@ use wattle_formats::browser::Permission;
 use wattle_formats::registration::MeterId;
 use wattle_formats::registration::ParticipantId;
 use wattle_office::{directory, entry};
-use wattle_pages::Markup;
+use wattle_pages::Html;
 use wattle_pages::office::draft::Drafted;
 use wattle_pages::office::entry::{other_prices, render};
 use wattle_pages::office::{meters, settings};
@@ -65,12 +65,7 @@ pub(super) async fn demand(context: OfficeContext) -> Page {
                 park,
                 &mut context.records(),
             );
-            Some(render(
-                &form,
-                &context.fields,
-                "/office",
-                &Markup::default(),
-            ))
+            Some(render(&form, &context.fields, "/office", &Html::default()))
         })
         .await
 }
@@ -97,7 +92,7 @@ pub(super) async fn utility_bill(context: OfficeContext) -> Page {
             // The bill's own totals wait for a signature only if they need notes.
             form.delegate(&|it| Permission::UtilityBills.covers(it) || context.permits(it));
             let back = draft_address(context).unwrap_or_else(|| "/office".to_owned());
-            Some(render(&form, &context.fields, &back, &Markup::default()))
+            Some(render(&form, &context.fields, &back, &Html::default()))
         })
         .await
 }
@@ -158,7 +153,7 @@ pub(super) async fn task(context: OfficeContext) -> Page {
                 &context.task(&fields, records)?,
                 &fields,
                 "/office/tenants",
-                &Markup::default(),
+                &Html::default(),
             ))
         })
         .await
@@ -171,7 +166,7 @@ pub(super) async fn purchase(context: OfficeContext) -> Page {
             let fields = context.fields.clone().with("form", "purchase");
             let back = format!("/office/year?year={}", fields.parse::<u16>("year")?);
             let form = context.task(&fields, context.records())?;
-            Some(render(&form, &fields, &back, &Markup::default()))
+            Some(render(&form, &fields, &back, &Html::default()))
         })
         .await
 }
@@ -205,7 +200,7 @@ pub(super) async fn settings(context: OfficeContext) -> Page {
             let form = settings::FORMS
                 .contains(&name)
                 .then(|| context.task(fields, context.records()))??;
-            Some(render(&form, fields, back, &Markup::default()))
+            Some(render(&form, fields, back, &Html::default()))
         })
         .await
 }
@@ -225,7 +220,7 @@ pub(super) async fn waiting_item(context: OfficeContext, item: WaitingRequest) -
                 &form,
                 &context.fields,
                 "/office/waiting",
-                &Markup::default(),
+                &Html::default(),
             ))
         })
         .await
@@ -255,7 +250,7 @@ pub(super) async fn payment(context: OfficeContext) -> Page {
                 &form,
                 &context.fields,
                 "/office/payments",
-                &Markup::default(),
+                &Html::default(),
             ))
         })
         .await

@@ -16,7 +16,7 @@ use wattle_office::upload::question::Question;
 use wattle_office::upload::readings::{Row, plan_of};
 use wattle_office::upload::{self, Kind, Parsed, Upload};
 use wattle_office::{Fields, directory};
-use wattle_pages::Markup;
+use wattle_pages::Html;
 use wattle_pages::office::draft::Drafted;
 use wattle_pages::office::upload as pages;
 use wattle_words::language::within;
@@ -194,7 +194,7 @@ async fn preview(
     context: OfficeContext,
     kind: Kind,
     request: Request,
-    render: impl FnOnce(&OfficeContext, Parsed, &Fields) -> Markup + Send + 'static,
+    render: impl FnOnce(&OfficeContext, Parsed, &Fields) -> Html + Send + 'static,
 ) -> Page {
     parse(
         context,
@@ -213,7 +213,7 @@ async fn parse(
     context: OfficeContext,
     kind: Option<Kind>,
     request: Request,
-    render: impl FnOnce(&OfficeContext, Upload, &Fields) -> Markup + Send + 'static,
+    render: impl FnOnce(&OfficeContext, Upload, &Fields) -> Html + Send + 'static,
 ) -> Page {
     let turn = UPLOAD_PERMIT.acquire().await;
     let bytes = read_body(&context, request, UPLOAD_BYTES_MAX).await?;
@@ -252,7 +252,7 @@ pub(super) async fn read_body(
 }
 
 /// A preview, which a script inserts into its page.
-pub(super) fn fragment(preview: Markup) -> Response {
+pub(super) fn fragment(preview: Html) -> Response {
     let mut response = preview.into_string().into_response();
     guard(response.headers_mut());
     response

@@ -1,6 +1,6 @@
 //! The importer's questions, and the fields that answer them.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_office::Fields;
 use wattle_office::layout::is_lasting;
@@ -12,7 +12,7 @@ use crate::office::{collapsible_list, message, name, sentence};
 use crate::ui::{self, Icon, Tone};
 
 /// Why the file was stopped, or else its warnings.
-pub(super) fn questions(file: &Parsed) -> Markup {
+pub(super) fn questions(file: &Parsed) -> Html {
     let warnings: Vec<_> = file
         .warnings
         .iter()
@@ -41,7 +41,7 @@ pub(super) fn questions(file: &Parsed) -> Markup {
 }
 
 /// Alternatives: radio buttons, and inputs for options with a placeholder.
-pub(super) fn choices(group: &str, options: &[String]) -> Markup {
+pub(super) fn choices(group: &str, options: &[String]) -> Html {
     html! { @if !options.is_empty() { div.choices {
         @for option in options {
             @if fill(option, "").is_some() { (blank(option)) (apply()) }
@@ -54,7 +54,7 @@ pub(super) fn choices(group: &str, options: &[String]) -> Markup {
 }
 
 /// The answers so far. Clearing one withdraws it.
-pub(super) fn previous_answers(fields: &Fields) -> Markup {
+pub(super) fn previous_answers(fields: &Fields) -> Html {
     let mut all = chosen(fields);
     all.retain(|it| fields.get(&format!("shown:{it}")).is_none());
     html! { @if !all.is_empty() { div.choices {
@@ -68,10 +68,7 @@ pub(super) fn previous_answers(fields: &Fields) -> Markup {
 }
 
 /// How the file was read, and every option that changes it.
-pub(super) fn parsing_options<'a>(
-    options: impl Iterator<Item = &'a str>,
-    how: &[String],
-) -> Markup {
+pub(super) fn parsing_options<'a>(options: impl Iterator<Item = &'a str>, how: &[String]) -> Html {
     let (blanks, switches): (Vec<_>, Vec<_>) = options.partition(|it| fill(it, "").is_some());
     html! { details {
         summary { (tr!("How the file is read")) }
@@ -87,11 +84,11 @@ pub(super) fn parsing_options<'a>(
     } }
 }
 
-pub(super) fn apply() -> Markup {
+pub(super) fn apply() -> Html {
     html! { button.secondary { (tr!("Update preview")) } }
 }
 
-fn blank(option: &str) -> Markup {
+fn blank(option: &str) -> Html {
     let kind = if option.ends_with("YYYY-MM-DD") {
         "date"
     } else {

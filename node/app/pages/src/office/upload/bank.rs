@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_market::units::Money;
 use wattle_office::bank::{Row, Status, plan, total};
@@ -26,7 +26,7 @@ pub fn bank(
     fields: &Fields,
     records: &dyn Records,
     park: Park<'_>,
-) -> Markup {
+) -> Html {
     let count = |status| {
         rows.iter()
             .filter(|row| row.status == status)
@@ -61,7 +61,7 @@ pub fn bank(
     preview.render(file, fields)
 }
 
-fn item(row: &Row, memo: &str, fields: &Fields, park: Park<'_>) -> Markup {
+fn item(row: &Row, memo: &str, fields: &Fields, park: Park<'_>) -> Html {
     let (id, tone, status) = match row.status {
         Status::New | Status::Recorded => ("new", Tone::Good, tr!("Ready to import")),
         Status::Duplicate => ("known", Tone::Neutral, tr!("Already recorded")),

@@ -1,6 +1,6 @@
 //! The user's own cells, with a menu of roles above each column.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_files::GridColumn;
 use wattle_office::Fields;
@@ -22,8 +22,8 @@ pub fn with_grid(
     kind: Kind,
     upload: Upload,
     fields: &Fields,
-    preview: impl FnOnce(Parsed, &Fields) -> Markup,
-) -> Markup {
+    preview: impl FnOnce(Parsed, &Fields) -> Html,
+) -> Html {
     let Upload { mut file, grid, .. } = upload;
     if grid.columns.is_empty() {
         return preview(file, fields);
@@ -105,7 +105,7 @@ fn menu(
     column: &GridColumn,
     answers: &[String],
     asked: &[String],
-) -> Markup {
+) -> Html {
     let own = |option: &'_ String| {
         column_of(option)
             .filter(|it| it.0 == column.name)

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_formats::registration::MeterId;
 use wattle_office::directory::ListedMeter;
@@ -25,7 +25,7 @@ pub fn reviewed_readings(
     meters: &BTreeMap<MeterId, ListedMeter>,
     fields: &Fields,
     park: Park<'_>,
-) -> Markup {
+) -> Html {
     let ready = || rows.iter().filter(|row| !row.actions.is_empty());
     let number = |count: usize| shown::grouped(count as u128);
     // An option applies to the whole file, so it is offered once.
@@ -72,7 +72,7 @@ pub fn reviewed_readings(
     preview.render(file, fields)
 }
 
-fn item(row: &Row, meter: Option<&ListedMeter>, fields: &Fields, park: Park<'_>) -> Markup {
+fn item(row: &Row, meter: Option<&ListedMeter>, fields: &Fields, park: Park<'_>) -> Html {
     let (id, tone, status) = match row.meter {
         _ if row.is_skipped => ("skipped", Tone::Neutral, tr!("Left out")),
         None => ("open", Tone::Warn, tr!("Unknown meter")),
@@ -99,7 +99,7 @@ fn item(row: &Row, meter: Option<&ListedMeter>, fields: &Fields, park: Park<'_>)
 }
 
 /// What the planner says about a series, with the fields that answer it.
-pub(super) fn remarks(row: &Row, fields: &Fields) -> Markup {
+pub(super) fn remarks(row: &Row, fields: &Fields) -> Html {
     let [keep, reason, checked] =
         ["keep", "reason", "checked"].map(|it| format!("{it}:{}", row.title));
     let is_checked = unconfirmed(&row.doubts, Confirmed::in_field(fields.get(&checked))).is_empty();

@@ -2,7 +2,7 @@
 
 mod table;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_files::sheet::{BillingSheet, SheetRole};
 use wattle_office::billing_sheet::{Conversion, RowStatus, SheetAmounts, SheetStep};
@@ -70,7 +70,7 @@ pub fn preview(
     planned: Option<Planned<'_>>,
     fields: &Fields,
     park: Park<'_>,
-) -> Markup {
+) -> Html {
     let is_in_menu = |question: &str| {
         sheet.is_some()
             && ["column:", "row:", "header=", "date=", "reading-day="]
@@ -116,7 +116,7 @@ fn undecided(planned: Planned<'_>) -> usize {
 }
 
 /// The time of the readings, the line of the headings, and the hours of new tenants.
-fn settings(sheet: &BillingSheet, conversion: Option<&Conversion<'_>>, fields: &Fields) -> Markup {
+fn settings(sheet: &BillingSheet, conversion: Option<&Conversion<'_>>, fields: &Fields) -> Html {
     let answers = chosen(fields);
     let answer = |name: &str| answers.iter().rev().find_map(|it| it.strip_prefix(name));
     let mode = fields.parse("read").unwrap_or(ReadMode::DayShift);
@@ -155,7 +155,7 @@ fn settings(sheet: &BillingSheet, conversion: Option<&Conversion<'_>>, fields: &
 }
 
 /// The meters without a row. Nobody is assumed to have moved out.
-fn missing(conversion: &Conversion<'_>, park: Park<'_>) -> Markup {
+fn missing(conversion: &Conversion<'_>, park: Park<'_>) -> Html {
     let items = Vec::from_iter(conversion.missing.iter().map(|(meter, point)| {
         html! { li data-missing=(meter) {
             div { (name(&directory::label(*meter, park.now, park))) }
@@ -172,7 +172,7 @@ fn missing(conversion: &Conversion<'_>, park: Park<'_>) -> Markup {
     } } }
 }
 
-fn summary(planned: Planned<'_>) -> Markup {
+fn summary(planned: Planned<'_>) -> Html {
     let Planned {
         conversion,
         step,

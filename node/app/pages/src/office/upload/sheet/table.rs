@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tr::tr;
 use wattle_files::sheet::{BillingSheet, SheetColumn, SheetRole};
 use wattle_office::billing_sheet::{ConvertedRow, RowStatus};
@@ -23,7 +23,7 @@ pub(super) fn render(
     planned: Option<Planned<'_>>,
     fields: &Fields,
     park: Park<'_>,
-) -> Markup {
+) -> Html {
     let readings = planned.into_iter().flat_map(|it| &it.step.readings);
     let readings = BTreeMap::from_iter(readings.map(|(line, row)| (*line, row)));
     let cells = |all: &[String]| {
@@ -72,7 +72,7 @@ pub(super) fn render(
 
 /// A role that was only proposed has no value, so it follows another row of headings. It is
 /// remembered all the same, unless it leaves out a column that next month may fill.
-fn role_menu(index: usize, column: &SheetColumn) -> Markup {
+fn role_menu(index: usize, column: &SheetColumn) -> Html {
     let option = |role: SheetRole| {
         let word = format!("column:#{}={}", index + 1, role.word());
         let is_proposed = column.proposed == Some(role);
@@ -116,7 +116,7 @@ fn kilowatts(watts: u32) -> String {
 }
 
 /// What a row is, and what its kind still needs.
-fn kind_menu(row: &ConvertedRow<'_>, park: Park<'_>) -> Markup {
+fn kind_menu(row: &ConvertedRow<'_>, park: Park<'_>) -> Html {
     let key = &row.source.key;
     let is_open = row.choices.iter().all(|it| !it.is_chosen);
     let name = format!("as:row{:07}", row.source.line);
@@ -146,12 +146,7 @@ fn kind_menu(row: &ConvertedRow<'_>, park: Park<'_>) -> Markup {
 }
 
 /// A row of its own below one that has a problem or a remark.
-fn remarks(
-    row: &ConvertedRow<'_>,
-    reading: Option<&Row>,
-    columns: usize,
-    fields: &Fields,
-) -> Markup {
+fn remarks(row: &ConvertedRow<'_>, reading: Option<&Row>, columns: usize, fields: &Fields) -> Html {
     let all = html! {
         @if let Some(text) = &row.problem { p.text-warn { (sentence(text)) } }
         @for note in &row.notes { p.soft { (sentence(note)) } }
