@@ -1,64 +1,26 @@
-//! `wattle study`: who would gain from Wattle, more solar or a battery, judging by a meter file.
-//!
-//! `park` reads the file and `prices` the tariff, unless `recorded` finds both in an export.
-//! `accounts` settles each interval with the ledger's own settlement, once as measured and once
-//! with the `investment`. `results` compares those accounts, and `appraisal` and `pathway` judge
-//! new equipment over whole years. For a goal, `sizing` chooses that equipment, and `plan` compares
-//! its quotes. `report` lays the results out.
+//! `wattle study`: gathers a feasibility study's inputs, and prints its answer.
 
-mod accounts;
-mod appraisal;
 pub(crate) mod args;
-mod battery;
-mod connection;
-mod coverage;
-mod demand_billing;
-mod finance;
-mod investment;
+mod input;
 mod locality;
-mod notes;
-mod park;
-mod pathway;
-mod plan;
-mod point;
 mod prices;
-mod recorded;
-mod report;
-mod results;
-mod sizing;
-mod sky;
-mod solar;
-mod utility;
-mod waste;
 
 use std::fs;
 use std::io::Read;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use tr::tr;
+use wattle_study::{Recorded, StudyError, report};
 use wattle_words::terminal::paragraph;
 use wattle_words::text::one_line;
 
+use crate::shared::exports::verified;
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
-use crate::shared::terminal::failure::Failure;
+use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::progress::Progress;
-use accounts::Accounts;
-use appraisal::InvestmentScenario;
 use args::StudyArgs;
-use battery::PLANNING_WEIGHT;
-use coverage::Coverage;
-use investment::Proposal;
-use locality::Locality;
-use pathway::{Baseline, Pathway, Sizes};
-use plan::Plan;
-use prices::Prices;
-use recorded::Recorded;
-use results::Study;
-
-/// Up to this many intervals of all points together are settled without showing progress.
-const QUIET_READINGS_MAX: usize = 100_000;
 
 pub(crate) fn run(
     args: &StudyArgs,
@@ -66,37 +28,36 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     check_out(&args.out)?;
-    let recorded = Recorded::read(&args.files)?;
-    let completed = recorded.as_ref().map(|it| it.complete(args));
+    let recorded = read_export(&args.files)?;
+    let completed = recorded.as_ref().map(|recorded| args.completed(recorded));
     let args = completed.as_ref().unwrap_or(args);
-    let local = Locality::of(args, settings);
-    let prices = Prices::of(args, &local)?;
+    let request = args.request();
+    let local = locality::of(args, settings);
+    let prices = prices::of(args, &local)?;
     let park = match recorded {
-        Some(recorded) => park::of_export(recorded, args, &prices),
-        None => park::read(args, &prices, settings)?,
+        Some(recorded) => wattle_study::of_export(recorded, &request, &prices),
+        None => input::read(args, &prices, settings)?,
     };
 
-    if let Some(name) = args
-        .landlord
-        .as_ref()
-        .filter(|it| park.party(it) != Some(park::LANDLORD))
-    {
-        return Err(park::unknown(name, &park.parties[park::LANDLORD + 1..]));
+    if let Some(name) = &args.landlord {
+        park.check_landlord(name)?;
     }
     let reader = args.tenant.as_deref().map(|name| park.tenant(name));
     let reader = reader.transpose()?;
     let doubts = [
         prices
-            .check_plausibility(park.period.start)
+            .check_plausibility(&park)
             .filter(|_| args.recorded_tariff.is_none()),
-        investment::check_cost(&args.investment),
+        wattle_study::check_cost(&request.investment),
     ];
     output.doubts.extend(doubts.into_iter().flatten());
     args.yes.confirm(&output.doubts, Some(settings))?;
     if let Some(warning) = local.warning() {
         inform!("{}", tr!("warning: {}", warning));
     }
-    let study = calculate(args, &park, &prices, &local)?;
+    let progress = Progress::new(Some(tr!("Calculating:")), 100);
+    let report = |percent| progress.reach(percent);
+    let study = wattle_study::calculate(&request, &park, &prices, &local, &report)?;
 
     let page = match reader {
         Some(party) => report::html(&report::tenant(&study, party)),
@@ -116,69 +77,55 @@ pub(crate) fn run(
     })
 }
 
-fn calculate(
-    args: &StudyArgs,
-    park: &park::Park,
-    prices: &Prices,
-    local: &Locality,
-) -> Result<Study, Failure> {
-    let modeled = park.whole_years(prices);
-    let year = modeled.as_ref().unwrap_or(park);
-    let proposal = Proposal::of(&args.investment, local, park, year, prices)?;
-    let progress = progress(args, park, modeled.as_ref());
-
-    let measured = Accounts::settle(park, None, prices, &progress)?;
-    let annual = modeled
-        .as_ref()
-        .map(|it| Accounts::settle(it, None, prices, &progress))
-        .transpose()?;
-    let base = Baseline {
-        park: year,
-        measured: park,
-        coverage: Coverage::of(park, prices),
-        accounts: annual.as_ref().unwrap_or(&measured),
-        prices,
-        local,
+/// `None` unless one of the files is an export.
+fn read_export(files: &[PathBuf]) -> Result<Option<Recorded>, Failure> {
+    let open = |path: &PathBuf| {
+        let opened = verified::is_export(path).then(|| verified::open(path, []));
+        // A workbook is a ZIP file too.
+        opened.filter(|it| it.is_ok() || path.is_dir())
     };
-
-    let sizes = Sizes::new(args, proposal.as_ref(), &base);
-    let mut simulations = sizes.simulations(proposal.as_ref(), &base)?;
-    let compared = simulations.len();
-    if let Some(proposal) = &proposal {
-        simulations.extend(proposal.simulation(year, prices)?);
+    match files.iter().find_map(open) {
+        Some(source) if files.len() == 1 => Ok(Some(Recorded::replay(
+            &source?,
+            verified::progress("replayed"),
+        )?)),
+        Some(_) => Err(Failure::usage(
+            tr!("an export cannot be combined with other files"),
+            tr!("study either the export or the meter files"),
+        )),
+        None => Ok(None),
     }
-    let mut dispatches = battery::dispatch_all(&simulations, prices, &progress)?;
-    let own = dispatches.split_off(compared).pop();
-    let pathway = Pathway::new(args, proposal.as_ref(), &sizes, dispatches, &base);
-
-    let settle = |it| InvestmentScenario::settle(it, own, &args.investment, &base, &progress);
-    let invested = proposal.map(settle).transpose()?;
-
-    let mut study = Study::new(args, &measured, &base, invested.as_ref(), pathway);
-    if let Some(goal_bp) = args.investment.goal {
-        study.plan = Some(Plan::new(goal_bp, args, &base, &progress)?);
-    }
-    progress.finish();
-    Ok(study)
 }
 
-/// One line for all the work, in steps of one settled interval.
-fn progress(args: &StudyArgs, park: &park::Park, modeled: Option<&park::Park>) -> Progress {
-    let investment = &args.investment;
-    let year = modeled.unwrap_or(park);
-    let plans = match (investment.battery, investment.goal) {
-        _ if !park.has_curve => 0,
-        (Some(_), _) => 4,
-        (_, Some(_)) => 2,
-        _ => 0,
-    };
-    let quotes =
-        usize::from(investment.cost.is_some()) + 2 * usize::from(investment.goal.is_some());
-    let settled = usize::from(modeled.is_some()) + quotes;
-
-    let is_long = plans > 0 || year.len() * park.points.len() > QUIET_READINGS_MAX;
-    let total = park.len() + year.len() * (settled + plans * PLANNING_WEIGHT);
-    Progress::new(is_long.then(|| tr!("Calculating:")), total)
+impl From<StudyError> for Failure {
+    fn from(error: StudyError) -> Failure {
+        let next = match &error {
+            StudyError::UnknownParticipant(_, choices) => {
+                tr!("choose one of: {}", choices.join(", "))
+            }
+            StudyError::SeveralPoints(_, points) => {
+                tr!("choose one with --at: {}", points.join(", "))
+            }
+            StudyError::Settlement(_) => tr!("correct the file, or describe it with --as"),
+            StudyError::Battery(_) => tr!("check the battery parameters"),
+            StudyError::Calendar(_) => tr!("correct the tariff"),
+            StudyError::Entries(_) => tr!("download the export again"),
+            StudyError::Replay(_) => {
+                tr!("check the export with: wattle verify EXPORT --policy FILE")
+            }
+            StudyError::NoWholeDay => tr!("enter the readings, and export again with --wait"),
+        };
+        let is_damage = matches!(error, StudyError::Entries(_) | StudyError::Replay(_));
+        Failure::of(
+            if is_damage {
+                Exit::Failure
+            } else {
+                Exit::Usage
+            },
+            &error,
+            next,
+        )
+    }
 }
 
 /// An earlier report is replaced, but never another file, such as the readings.

@@ -14,9 +14,9 @@ use wattle_defaults::province::Province;
 use wattle_formats::metering::LoadProfile;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_office::values::profile;
+use wattle_study::{InvestmentRequest, NamedTariff, Recorded, Request};
 use wattle_words::amount;
 
-use super::prices::NamedTariff;
 use crate::shared::arguments::values;
 
 /// `wattle study`.
@@ -169,6 +169,53 @@ pub(crate) struct InvestmentArgs {
 }
 
 impl StudyArgs {
+    pub(super) fn request(&self) -> Request {
+        let name = |path: &PathBuf| path.file_name().unwrap_or_default().display().to_string();
+        let investment = &self.investment;
+        Request {
+            files: self.files.iter().map(name).collect(),
+            landlord: self.landlord.clone(),
+            profile: self.profile.clone(),
+            green_premium: self.green_premium,
+            transformer: self.transformer,
+            accepts_risks: self.yes.is_bare(),
+            investment: InvestmentRequest {
+                goal: investment.goal,
+                roof: investment.roof,
+                solar_price: investment.solar_price,
+                battery_price: investment.battery_price,
+                solar: investment.solar,
+                battery: investment.battery,
+                power: investment.power,
+                usable: investment.usable,
+                efficiency: investment.efficiency,
+                connection: investment.connection,
+                at: investment.at.clone(),
+                cost: investment.cost,
+                life: investment.life,
+                discount_rate: investment.discount_rate,
+                upkeep: investment.upkeep,
+                aging: investment.aging,
+                critical_load: investment.critical_load,
+            },
+        }
+    }
+
+    /// The arguments, with an exported park's own values where they state none.
+    pub(super) fn completed(&self, recorded: &Recorded) -> StudyArgs {
+        let terms = recorded.terms(!self.has_prices());
+        StudyArgs {
+            feed_in: self.feed_in.or(Some(terms.park.feed_in)),
+            wheeling: self.wheeling.or(Some(terms.park.wheeling)),
+            demand: self.demand.or(terms.demand),
+            tenant_demand: self.tenant_demand.or(terms.tenant_demand),
+            carbon_factor: self.carbon_factor.or(Some(terms.carbon_mg_per_kwh)),
+            utc_offset_minutes: Some(terms.utc_offset_minutes),
+            recorded_tariff: terms.tariff,
+            ..self.clone()
+        }
+    }
+
     /// Whether any option gives the tariff's prices.
     pub(super) fn has_prices(&self) -> bool {
         self.published.is_some()

@@ -1,9 +1,9 @@
-//! The values that depend on where a park is. Shanghai's are the defaults only on its own tariffs.
+//! Asks for the values that depend on where a park is. Shanghai's are the defaults only on its own
+//! tariffs.
 
-use serde::Serialize;
 use tr::tr;
 use wattle_defaults::park;
-use wattle_market::units::Price;
+use wattle_study::Locality;
 use wattle_words::{amount, shown};
 
 use super::args::{StudyArgs, carbon_factor, solar_yield};
@@ -14,108 +14,80 @@ use crate::shared::terminal::question;
 
 const SHANGHAI_YIELD: u16 = 1_050;
 
-#[derive(Debug, Clone, Serialize)]
-pub(super) struct Locality {
-    #[serde(skip)]
-    pub(super) feed_in: Price,
-    #[serde(skip)]
-    pub(super) demand: Option<Price>,
-    pub(super) yield_kwh_per_kw: u16,
-    pub(super) carbon_mg_per_kwh: u32,
-    /// The defaults that nobody confirmed for this place, as options.
-    pub(super) unconfirmed: Vec<String>,
-}
-
 struct Interview<'a> {
     settings: &'a Settings,
     is_needed: bool,
     unconfirmed: Vec<String>,
 }
 
-impl Locality {
-    pub(super) fn of(args: &StudyArgs, settings: &Settings) -> Locality {
-        let has_own_tariff = args.recorded_tariff.is_some()
-            || args.days.is_some()
-            || args.uniform.is_some()
-            || args.published.is_none()
-                && (args.typed.price.is_some()
-                    || args.province.is_some_and(|it| it.table().is_none()));
-        let is_needed = has_own_tariff
-            || args
-                .province
-                .is_some_and(|it| it.name != park::tariff().province())
-            || args.offset() != park::UTC_OFFSET_MINUTES
-            || args
-                .published
-                .as_ref()
-                .is_some_and(|it| !it.starts_with("shanghai"));
-        let mut interview = Interview {
-            settings,
-            is_needed,
-            unconfirmed: Vec::new(),
-        };
-        let factor = shown::fixed(park::carbon_factor().milligrams_per_kwh / 100, 4);
-        let feed_in = shown::fixed(park::TERMS.feed_in.0 / 100, 4);
-        let coal_price = args.province.and_then(|it| it.coal_price);
-        let province = args.province.or(args
+pub(super) fn of(args: &StudyArgs, settings: &Settings) -> Locality {
+    let has_own_tariff = args.recorded_tariff.is_some()
+        || args.days.is_some()
+        || args.uniform.is_some()
+        || args.published.is_none()
+            && (args.typed.price.is_some() || args.province.is_some_and(|it| it.table().is_none()));
+    let is_needed = has_own_tariff
+        || args
+            .province
+            .is_some_and(|it| it.name != park::tariff().province())
+        || args.offset() != park::UTC_OFFSET_MINUTES
+        || args
             .published
-            .as_deref()
-            .and_then(published::other_province));
-        let official = province.map(|it| it.factor().milligrams_per_kwh);
-        if args.province.is_some_and(|it| it.table().is_none()) && !args.has_prices() {
-            interview.unconfirmed.push("--price PRICES".to_owned());
-        }
-
-        Locality {
-            feed_in: args.feed_in.or(coal_price).unwrap_or_else(|| {
-                interview.ask(
-                    &tr!("Feed-in price, CNY/kWh"),
-                    "--feed-in",
-                    &feed_in,
-                    amount::price,
-                )
-            }),
-            demand: args.demand.or_else(|| {
-                has_own_tariff.then(|| {
-                    interview.ask(
-                        &tr!("Demand price, CNY per kW and month"),
-                        "--demand",
-                        "0",
-                        values::demand,
-                    )
-                })
-            }),
-            yield_kwh_per_kw: args.investment.solar_yield.unwrap_or_else(|| {
-                interview.ask(
-                    &tr!("Annual solar yield, kWh per kW"),
-                    "--solar-yield",
-                    &SHANGHAI_YIELD.to_string(),
-                    solar_yield,
-                )
-            }),
-            carbon_mg_per_kwh: args.carbon_factor.or(official).unwrap_or_else(|| {
-                interview.ask(
-                    &tr!("Grid emission factor, kg CO₂ per kWh"),
-                    "--carbon-factor",
-                    &factor,
-                    carbon_factor,
-                )
-            }),
-            unconfirmed: interview.unconfirmed,
-        }
+            .as_ref()
+            .is_some_and(|it| !it.starts_with("shanghai"));
+    let mut interview = Interview {
+        settings,
+        is_needed,
+        unconfirmed: Vec::new(),
+    };
+    let factor = shown::fixed(park::carbon_factor().milligrams_per_kwh / 100, 4);
+    let feed_in = shown::fixed(park::TERMS.feed_in.0 / 100, 4);
+    let coal_price = args.province.and_then(|it| it.coal_price);
+    let province = args.province.or(args
+        .published
+        .as_deref()
+        .and_then(published::other_province));
+    let official = province.map(|it| it.factor().milligrams_per_kwh);
+    if args.province.is_some_and(|it| it.table().is_none()) && !args.has_prices() {
+        interview.unconfirmed.push("--price PRICES".to_owned());
     }
 
-    pub(super) fn warning(&self) -> Option<String> {
-        (!self.unconfirmed.is_empty()).then(|| {
-            tr!(
-                "These defaults may not fit your province or tariff, so set your own: {}",
-                self.unconfirmed.join(", ")
+    Locality {
+        feed_in: args.feed_in.or(coal_price).unwrap_or_else(|| {
+            interview.ask(
+                &tr!("Feed-in price, CNY/kWh"),
+                "--feed-in",
+                &feed_in,
+                amount::price,
             )
-        })
-    }
-
-    pub(super) fn kilograms(&self, watt_hours: i128) -> i128 {
-        watt_hours * i128::from(self.carbon_mg_per_kwh) / 1_000_000_000
+        }),
+        demand: args.demand.or_else(|| {
+            has_own_tariff.then(|| {
+                interview.ask(
+                    &tr!("Demand price, CNY per kW and month"),
+                    "--demand",
+                    "0",
+                    values::demand,
+                )
+            })
+        }),
+        yield_kwh_per_kw: args.investment.solar_yield.unwrap_or_else(|| {
+            interview.ask(
+                &tr!("Annual solar yield, kWh per kW"),
+                "--solar-yield",
+                &SHANGHAI_YIELD.to_string(),
+                solar_yield,
+            )
+        }),
+        carbon_mg_per_kwh: args.carbon_factor.or(official).unwrap_or_else(|| {
+            interview.ask(
+                &tr!("Grid emission factor, kg CO₂ per kWh"),
+                "--carbon-factor",
+                &factor,
+                carbon_factor,
+            )
+        }),
+        unconfirmed: interview.unconfirmed,
     }
 }
 
