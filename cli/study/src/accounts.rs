@@ -7,7 +7,6 @@ use std::iter::Sum;
 use std::ops::{AddAssign, Range};
 
 use serde::Serialize;
-use tr::tr;
 use wattle_formats::books::average_price;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::settlement::{

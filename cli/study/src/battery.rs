@@ -4,7 +4,6 @@ use std::error::Error;
 use std::ops::Range;
 
 use serde::Serialize;
-use tr::tr;
 use wattle_agent::backtest::BacktestError;
 use wattle_agent::limits::HORIZON;
 use wattle_agent::prelude::{self as agent, Backtest, Rate, Series, Strategy, WattHours};

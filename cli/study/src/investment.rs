@@ -1,7 +1,6 @@
 //! New equipment at one metering point, and that point's readings with it.
 
 use serde::Serialize;
-use tr::tr;
 use wattle_market::units::Money;
 use wattle_office::plan::Doubt;
 use wattle_office::plan::prices::review_cost;

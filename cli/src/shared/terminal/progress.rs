@@ -12,7 +12,6 @@ pub(crate) struct Progress {
     /// `None` if the work is too short to report.
     label: Option<String>,
     total: usize,
-    done: AtomicUsize,
     shown_percent: AtomicUsize,
     /// A terminal has one line that is rewritten, and a log gets a line for each quarter.
     is_terminal: bool,
@@ -24,7 +23,6 @@ impl Progress {
         Progress {
             label,
             total: total.max(1),
-            done: AtomicUsize::new(0),
             shown_percent: AtomicUsize::new(0),
             is_terminal: stderr().is_terminal(),
             silent_until: Instant::now(),
@@ -37,16 +35,6 @@ impl Progress {
             silent_until: Instant::now() + SLOW,
             ..Progress::new(stderr().is_terminal().then_some(label), total)
         }
-    }
-
-    /// Reports that some more steps are done.
-    pub(crate) fn advance(&self, steps: usize) {
-        self.reach(self.done.fetch_add(steps, Ordering::Relaxed) + steps);
-    }
-
-    /// Ends the line, even if some steps proved unnecessary.
-    pub(crate) fn finish(&self) {
-        self.reach(self.total);
     }
 
     /// Reports that this many steps are done in all.

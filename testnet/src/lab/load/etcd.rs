@@ -34,8 +34,9 @@ pub(super) fn writes_per_second(
     settings: &LoadSettings,
     request: Request,
 ) -> anyhow::Result<u64> {
-    let folder = tempfile::tempdir_in(folder)?;
-    let (_members, urls) = start(folder.path(), settings.nodes)?;
+    let folder = folder.join(format!("etcd-{request:?}"));
+    std::fs::create_dir(&folder)?;
+    let (_members, urls) = start(&folder, settings.nodes)?;
     let runtime = runtime()?;
     for url in &urls {
         let health = async || {
