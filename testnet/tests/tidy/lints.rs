@@ -1,6 +1,6 @@
 //! Clippy's rules reach every package, and only the intended files are exempt.
 
-use super::{PACKAGE_FOLDERS, Source, none, packages, program, root, sources};
+use super::{PACKAGE_FOLDERS, Source, cargo_tree, none, packages, program, root, sources};
 use std::fs;
 use std::path::PathBuf;
 
@@ -20,7 +20,8 @@ fn configuration(package: &str) -> toml::Table {
 #[test]
 fn every_package_has_the_lints_of_its_directory() {
     let general = configuration("");
-    let core = configuration("market");
+    let mut core = configuration("market");
+    core.remove("msrv");
     assert_ne!(general, core);
     for (lint, rules) in &general {
         for rule in rules.as_array().unwrap() {
@@ -30,7 +31,9 @@ fn every_package_has_the_lints_of_its_directory() {
     for package in packages(&root()) {
         let is_core = CORE.iter().any(|it| format!("{package}/").starts_with(it));
         let expected = if is_core { &core } else { &general };
-        assert_eq!(&configuration(&package), expected, "{package}");
+        let mut own = configuration(&package);
+        own.remove("msrv");
+        assert_eq!(&own, expected, "{package}");
         let manifest = read(root().join(&package).join("Cargo.toml"));
         let lints = &manifest["lints"];
         assert!(
@@ -39,6 +42,24 @@ fn every_package_has_the_lints_of_its_directory() {
                     == read(root().join("Cargo.toml"))["workspace"]["lints"]["clippy"],
             "{package}"
         );
+    }
+}
+
+#[test]
+fn the_browser_verifiers_packages_are_linted_for_its_compiler() {
+    let script = fs::read_to_string(root().join("cli/verifier/make")).unwrap();
+    let folder = format!("({}/", root().canonicalize().unwrap().display());
+    let tree = cargo_tree(&root(), "--edges normal --package wattle-verifier");
+    let own = tree
+        .iter()
+        .filter_map(|line| line.split_once(&folder)?.1.split_once(')'));
+    let own = Vec::from_iter(own.map(|(package, _)| package));
+    assert!(own.contains(&"ledger/state"), "{own:?}");
+
+    for package in own {
+        let version = configuration(package).remove("msrv").expect(package);
+        let pin = format!("use_rust {}.", version.as_str().unwrap());
+        assert!(script.contains(&pin), "{package}");
     }
 }
 
