@@ -39,7 +39,7 @@ pub struct Totals {
     green: Option<i64>,
     /// Whether its exact difference from another total would reveal a meter, such as a battery's.
     is_green_sensitive: bool,
-    /// The volume of the auctions, the surplus pool and the solar contracts.
+    /// The energy that neighbors delivered, through orders, the surplus pool and solar contracts.
     pub traded: Option<i64>,
     /// The participants' trading savings in nano-yuan.
     pub savings: Option<i64>,
@@ -59,6 +59,7 @@ struct Part {
     savings: i64,
     sold: i64,
     bought: i64,
+    received: i64,
 }
 
 impl Part {
@@ -81,6 +82,7 @@ impl Part {
         self.savings = self.savings.saturating_add(narrow(energy.savings()));
         self.sold += narrow(energy.sold - energy.exported).max(line.contracted.0);
         self.bought += narrow(energy.received).max(-line.contracted.0);
+        self.received += narrow(energy.received);
     }
 }
 
@@ -91,8 +93,6 @@ impl Totals {
         facts: &[(u64, Fact)],
         holders: &Map<PointId, ParticipantId>,
     ) -> [Totals; 2] {
-        let joint = cleared.joint.as_ref().map_or(0, |joint| joint.volume.0);
-        let mut traded = cleared.volume.0 + joint + cleared.pool_volume.unwrap_or_default().0;
         let mut office = Totals::default();
         let mut parts: Map<_, Part> = Map::new();
         for (_, fact) in facts
@@ -107,15 +107,10 @@ impl Totals {
                         .add(run.line);
                     office.is_estimate |= !run.line.actual;
                 }
-                Booking::Deliveries(_, ref point, deliveries) => {
-                    let bought = deliveries.iter().filter(|it| it.buyer == *point);
-                    traded += bought.map(|it| it.energy.0).sum::<i64>();
-                }
                 Booking::Interval(run) => office.milligrams_per_kwh = run.factor.milligrams_per_kwh,
                 _ => {}
             }
         }
-        office.traded = Some(traded);
         office.disclose(&parts.into_values().collect::<Vec<_>>())
     }
 
@@ -125,6 +120,7 @@ impl Totals {
         [self.load, self.solar, self.grid, _, _, _, self.green] =
             std::array::from_fn(|column| sum(&|it| it.energy[column]));
         self.savings = sum(&|it| it.savings);
+        self.traded = sum(&|part| part.received);
 
         let is_safe =
             |of: fn(&Part) -> i64| publishable(&Vec::from_iter(parts.iter().map(|it| [of(it)])))[0];
@@ -140,7 +136,9 @@ impl Totals {
                 .green
                 .filter(|energy| *energy == 0 || solar && is_safe(|it| it.energy[6])),
             is_green_sensitive: !green,
-            traded: self.traded.filter(|_| has_many_traders),
+            traded: self
+                .traded
+                .filter(|_| has_many_traders && is_safe(|part| part.received)),
             savings: self
                 .savings
                 .filter(|_| has_many_traders && is_safe(|it| it.savings)),
