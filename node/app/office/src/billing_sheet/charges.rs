@@ -84,9 +84,8 @@ pub(super) fn offer(columns: &[ChargeColumn], comparison: &mut Comparison) {
     }
 
     let text = tr!(
-        "The sheet also charges {}, which explains the difference. Anyone who can reach a node can \
-         read a fee, and can infer a tenant's consumption from one that is shared by kWh. If you \
-         accept that, Wattle can bill these amounts as each tenant's fee.",
+        "The sheet also charges {}, which explains the difference. Wattle can bill these amounts as \
+         each tenant's fee.",
         names
     );
     let option =

@@ -43,7 +43,7 @@ fn columns_that_explain_the_difference_are_offered_as_the_fee_and_bill_each_mont
 
     let compared = office.compare(&uploaded);
     let offer = compared.fee_offer().unwrap();
-    assert!(offer.text.contains("基本电费, 力调电费") && offer.text.contains("can read a fee"));
+    assert!(offer.text.contains("基本电费, 力调电费") && offer.text.contains("tenant's fee"));
     let options = Vec::from_iter(offer.options.iter().map(String::as_str));
     let uploaded = office.upload_sheet(&file, &options);
     assert_eq!(
