@@ -102,6 +102,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::registration::NodeId;
+use wattle_words::language::{current_language, within};
 
 /// A request is answered within this time, or with 408, unless it is the office's calculation.
 /// Submissions may wait half of it.
@@ -212,12 +213,15 @@ impl Api {
         }
     }
 
-    /// Runs a query on the event loop.
+    /// Runs a query on the event loop, in the request's language.
     async fn ask<T: Send + 'static>(
         &self,
         question: impl FnOnce(&View) -> T + Send + 'static,
     ) -> Result<T, Failure> {
-        let answer = self.handle.ask(|view| contain(|| question(view)));
+        let language = current_language();
+        let answer = self
+            .handle
+            .ask(move |view| contain(|| within(language, || question(view))));
         Ok(answer.await.map_err(|_| Failure::stopping())??)
     }
 }

@@ -135,6 +135,19 @@ test("double taps, other tabs and lost responses submit each order once", async 
   assert.deepEqual((await account(page)).orders, []);
 });
 
+test("cancelling from a stale page says what became of the order", async () => {
+  const page = await phone();
+  await page.goto(review(6));
+  await submit(page, SIGN);
+  const other = await page.context().newPage();
+  await other.goto(TRADE);
+  await submit(other, "#orders li button.secondary >> nth=0");
+  await other.close();
+  await submit(page, "#orders li button.secondary >> nth=0");
+  assert.match(await page.textContent("#orders [role=status]"), /已部分或全部结束/);
+  assert.deepEqual((await account(page)).orders, []);
+});
+
 test("bad prices are flagged before signing, and the ledger enforces the key's limit", async () => {
   const page = await phone();
   // Retail is 0.684385 at noon and 0.317905 at midnight, wheeling 0.05 and feed-in 0.4155.

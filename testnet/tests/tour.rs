@@ -325,13 +325,16 @@ fn pages_show_what_a_roof_lost_by_selling_after_dark() {
     };
     let buyer = "wattle --key keys/data-centre.pem";
     let mut run = |command: &str| {
-        let (screen, code) = demo.type_in(command);
+        let (screen, code) = demo.type_with_contract(command);
         assert_eq!(code, 0, "{command}\n{screen}");
         screen
     };
+    run("wattle contract offer --buyer data-centre --tariff-share 77");
+    run(&format!("{buyer} contract accept ID"));
     run("wattle sell 400kWh --price 0.50 --at 19:00-20:00");
     run(&format!("{buyer} buy 400kWh --price 0.80 --at 19:00-20:00"));
     run("demo advance 22:00");
+    run(r#"wattle sell 20kWh --price 0.50 --at "tomorrow 12:00" --yes"#);
 
     let mut pages = |command: &str| {
         let session = Session::open(run(&format!("{command} open --print 2>/dev/null")).trim());
@@ -340,6 +343,7 @@ fn pages_show_what_a_roof_lost_by_selling_after_dark() {
             .unwrap()
             .find(&park)
             .unwrap();
+        check_chinese_pages(&session, own.as_str());
         ["", "/trade", "/energy"].map(|path| session.page(&format!("{}{path}", own.as_str())))
     };
     let [home, trade, _] = pages("wattle");
@@ -355,6 +359,45 @@ fn pages_show_what_a_roof_lost_by_selling_after_dark() {
 
     demo.enter("exit");
     assert!(demo.process.wait().unwrap().success());
+}
+
+/// Follows a tenant's links, and expects no English sentence on one page of each kind.
+fn check_chinese_pages(session: &Session, home: &str) {
+    let link = Regex::new(&format!(r##"href="({home}/[^"#]*)"##)).unwrap();
+    let number = Regex::new(r"\d+").unwrap();
+    let markup = Regex::new(r"(?s)<code.*?</code>|<script.*?</script>|<[^>]*>").unwrap();
+    let english = Regex::new("([A-Za-z][a-z']+,? ){3}").unwrap();
+
+    let mut paths = vec![home.to_owned()];
+    let mut kinds = std::collections::BTreeSet::new();
+    while let Some(path) = paths.pop() {
+        let is_page = !path.contains("csv") && !path.contains(".zip") && !path.contains("lang=");
+        if !is_page || !kinds.insert(number.replace_all(&path, "0").into_owned()) {
+            continue;
+        }
+        let page = session.page(&path);
+        paths.extend(
+            link.captures_iter(&page)
+                .map(|found| found[1].replace("&amp;", "&")),
+        );
+
+        let separator = if path.contains('?') { '&' } else { '?' };
+        let page = session.page(&format!("{path}{separator}lang=zh"));
+        let main = page
+            .split_once("<main")
+            .unwrap()
+            .1
+            .split_once('>')
+            .unwrap()
+            .1;
+        let text = markup.replace_all(main, "\n");
+        assert!(
+            !english.is_match(&text),
+            "{path}: {:?}",
+            english.find(&text)
+        );
+    }
+    assert!(kinds.len() >= 8, "{kinds:?}");
 }
 
 /// `testnet/recovery/buildings` types the guide's commands on separate machines.

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use wattle_client::api::{DAMAGED, OVERLOADED, Problem, TLS_ONLY};
 use wattle_formats::rejection::Rejection;
+use wattle_words::language::{current_language, within};
 
 /// Closing the connection frees its slot for another client.
 pub(super) const RETRY_LATER: [(header::HeaderName, &str); 2] =
@@ -111,7 +112,8 @@ impl From<Bug> for Failure {
 pub(super) async fn calculate<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, Failure> {
-    let task = tokio::task::spawn_blocking(|| contain(work));
+    let language = current_language();
+    let task = tokio::task::spawn_blocking(move || contain(|| within(language, work)));
     // An uncontained panic aborts, so only a shutdown ends a task early.
     Ok(task.await.or(Err(Failure::stopping()))??)
 }

@@ -38,6 +38,7 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, get, post};
+use maud::html;
 use wattle_client::api::Problem;
 use wattle_pages::frame::{Content, Frame, Part, Viewer, page, page_without_market};
 use wattle_pages::{assets, devices, notice, regulator};
@@ -130,10 +131,8 @@ fn render_page(
         let mut content = content();
         let now = event_loop::now(&api.clock);
         if let Some(expiry) = asked.key_expiry {
-            content
-                .body
-                .0
-                .insert_str(0, &devices::expiry_warning(expiry, now, offset).0);
+            let warning = devices::expiry_warning(expiry, now, offset);
+            content.body = html! { (warning) (content.body) };
         }
         content.body = notice::dated(content.body, stale_since, now, offset);
         if asked.has_market {
@@ -210,9 +209,9 @@ async fn failed(api: &Api, asked: &PageContext, response: Response) -> Response 
         };
         for fault in faults.iter().filter(|it| !it.code.is_precaution()) {
             let what = wattle_reports::checks::fault::describe(fault).what;
-            let code = fault.code.name();
-            let text = wattle_pages::sign::problem(&what).0;
-            content.body.0 += &format!("<div data-fault=\"{code}\">{text}</div>");
+            let problem = wattle_pages::sign::problem(&what);
+            content.body =
+                html! { (content.body) div data-fault=(fault.code.name()) { (problem) } };
         }
         content
     });

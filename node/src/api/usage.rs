@@ -181,7 +181,7 @@ struct Reader<'a> {
 }
 
 /// Changes when the totals gain a figure, so that older ones are calculated again.
-const TOTALS_FORMAT: &[u8] = b"2";
+const TOTALS_FORMAT: &[u8] = b"3";
 
 /// A cached day is two lines of JSON, each a version and a value, so that either is parsed alone.
 #[derive(Clone, Copy)]

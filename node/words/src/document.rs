@@ -140,7 +140,7 @@ impl Document {
         writeln!(
             writer,
             "{}",
-            crate::html::page(&self.title, self.is_wide, &self.body()).0
+            crate::html::page(&self.title, self.is_wide, &self.body()).into_string()
         )
     }
 

@@ -366,6 +366,10 @@ async function signForm(form, source = form, proceed = leave) {
       if (then.includes("reviewed=")) await withdrawIfChanged(then).catch(() => {});
       return void proceed(form, then);
     }
+    const { closed } = source.dataset;
+    if (closed && items.every((item) => isAccepted(item) || item.name === "unknown_order")) {
+      return void proceed(form, closed);
+    }
     const name = names.split("\n")[done];
     item = name ? `${name}: ` : "";
     item += count(items.filter(isAccepted).length, items.length, source.dataset.partial);

@@ -12,7 +12,7 @@ use crate::ui::Tone;
 /// part of the page has the text.
 pub(crate) fn marked(doubt: &Doubt, content: &Html) -> Html {
     html! { div.full data-doubt=(doubt.code.name()) data-kind=(doubt.kind.name())
-    hidden[content.0.is_empty()] { (content) } }
+    hidden[crate::ui::is_blank(content)] { (content) } }
 }
 
 /// The color of a doubt's notice.

@@ -420,7 +420,11 @@ mod tests {
             stacked,
             [(0, 0, 30), (0, 0, -20), (0, 30, 100), (0, -20, -25)]
         );
-        let extreme = plot.with(bars(i64::MAX)).with(bars(i64::MIN)).draw().0;
+        let extreme = plot
+            .with(bars(i64::MAX))
+            .with(bars(i64::MIN))
+            .draw()
+            .into_string();
         assert!(extreme.contains("9,223,372,036,854,775.81"));
     }
 }

@@ -21,6 +21,7 @@ pub struct Sign {
     countersignature: Option<String>,
     label: String,
     then: String,
+    then_if_closed: Option<String>,
     class: Option<String>,
     question: Option<String>,
     names: Option<String>,
@@ -65,6 +66,12 @@ impl Sign {
     /// Sets the label, and the address that follows.
     pub(crate) fn labeled(mut self, label: String, then: &str) -> Sign {
         (self.label, self.then) = (label, then.to_owned());
+        self
+    }
+
+    /// Opens this address instead, if the only rejections are of orders that had already closed.
+    pub(crate) fn or_if_closed(mut self, then: String) -> Sign {
+        self.then_if_closed = Some(then);
         self
     }
 
@@ -123,7 +130,7 @@ impl Sign {
         html! {
             form data-sign=(self.actions.join(" ")) data-then=(self.then) data-names=[self.names]
                 data-countersign=[self.countersignature] data-question=[question]
-                data-ready[is_ready]
+                data-ready[is_ready] data-closed=[self.then_if_closed]
                 data-progress=(progress) data-partial=(partial) {
                 button class=[self.class] role=[self.is_on.map(|_| "switch")]
                     aria-checked=[self.is_on] { (self.label) }

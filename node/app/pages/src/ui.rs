@@ -159,6 +159,10 @@ pub(crate) fn heading(title: &str, subtitle: &str, actions: Html) -> Html {
             h1 { bdi { (shown_name(title)) } }
             @if !subtitle.is_empty() { p.soft { bdi { (shown_name(subtitle)) } } }
         }
-        @if !actions.0.is_empty() { div.actions { (actions) } }
+        @if !is_blank(&actions) { div.actions { (actions) } }
     } }
+}
+
+pub(crate) fn is_blank(html: &Html) -> bool {
+    html.clone().into_string().is_empty()
 }

@@ -69,10 +69,9 @@ impl<'a> Closing<'a> {
     /// Excludes unconfirmed deposits from the refund.
     #[must_use]
     pub fn withholding(self, withheld: Money) -> Self {
-        let confirmed = Money(self.position.balance.0.saturating_sub(withheld.0));
         Closing {
             withheld,
-            refundable: self.position.with_balance(confirmed).refundable(),
+            refundable: self.position.withholding(withheld).refundable(),
             ..self
         }
     }

@@ -299,6 +299,12 @@ impl Position {
         }
     }
 
+    /// The same without unconfirmed deposits, which cannot be paid out.
+    #[must_use]
+    pub fn withholding(self, withheld: Money) -> Position {
+        self.with_balance(Money(self.balance.0.saturating_sub(withheld.0)))
+    }
+
     /// The most that can be refunded without leaving a debt, in whole fen.
     pub fn refundable(&self) -> Money {
         let most = self.balance.min(self.position).0.max(0);

@@ -95,7 +95,7 @@ pub fn check_seller(
     position: Position,
     withheld: Money,
 ) -> Result<(), Refusal> {
-    let it = position.with_balance(Money(position.balance.0.saturating_sub(withheld.0)));
+    let it = position.withholding(withheld);
     if amount <= proceeds.max(it.position) || amount <= position.balance && amount > it.balance {
         return Ok(());
     }
@@ -112,7 +112,7 @@ pub fn check_seller(
 /// Refuses a refund that unbilled charges would turn into a debt. The ledger itself rejects an
 /// amount above the balance.
 pub fn check_unbilled(amount: Money, position: Position, withheld: Money) -> Result<(), Refusal> {
-    let it = position.with_balance(Money(position.balance.0.saturating_sub(withheld.0)));
+    let it = position.withholding(withheld);
     if it.position < amount && amount <= it.balance {
         return Err(Refusal::new(
             tr!(

@@ -76,7 +76,7 @@ pub fn list(
     layout(
         all,
         reopen,
-        Some(sections).filter(|it| !it.0.is_empty()),
+        Some(sections).filter(|html| !crate::ui::is_blank(html)),
         fields,
     )
 }

@@ -163,7 +163,7 @@ fn sources(total: &Totals) -> Html {
         (tr!("Energy sold"), shares(&charts::sales().map(row))),
     ];
     html! { @for (title, list) in cards {
-        @if !list.0.is_empty() && total.known_generation().is_some() {
+        @if !crate::ui::is_blank(&list) && total.known_generation().is_some() {
             section { h2 { (title) } (list) }
         }
     } }

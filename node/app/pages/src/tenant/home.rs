@@ -7,7 +7,7 @@ use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{Day, DisputeThread, Invoice, MeasuredInterval, RegisteredPoint};
 use wattle_formats::record::PaymentOptions;
-use wattle_market::units::{Money, Price};
+use wattle_market::units::{Money, Price, WattHours};
 use wattle_reports::account::Customer;
 use wattle_reports::alerts::{Alert, Credit, Kind};
 use wattle_reports::balance::AccountSummary;
@@ -121,14 +121,25 @@ fn facts(rows: &[(String, String)]) -> Html {
 }
 
 /// What was traded, if anything was. Contracts are unfolded while one is about to change.
-fn traded(figures: &[(String, String)], total: &Day, contracts: &[ContractStage]) -> Html {
+fn traded(
+    figures: &[(String, String)],
+    total: &Day,
+    undelivered: WattHours,
+    contracts: &[ContractStage],
+) -> Html {
     let remark = trading::remark(total).filter(|_| !figures.is_empty());
+    let from_pool = WattHours(undelivered.0 - total.shortfall.0);
     let texts = contracts.iter().map(|stage| &stage.text).chain(&remark);
     let is_changing = contracts.iter().any(|stage| !stage.is_steady);
 
     html! { @if !figures.is_empty() || !contracts.is_empty() { div.savings id="trading" {
         (facts(figures))
-        @if total.shortfall.0 > 0 { p data-shortfall { (shortfall_text(total.shortfall)) } }
+        @if undelivered.0 > 0 { p data-shortfall {
+            (shortfall_text(undelivered))
+            @if from_pool.0 > 0 {
+                " " (tr!("The pool replaced {} of it.", shown::energy(from_pool)))
+            }
+        } }
         @if remark.is_some() || !contracts.is_empty() { details open[is_changing] {
             summary { @if contracts.is_empty() { (tr!("Details")) }
                 @else { (tr!("Solar contracts")) } }
@@ -185,8 +196,11 @@ fn last_bill(page: &Home<'_>, links: Links) -> Html {
         }
         @if is_untimed { p.soft { (tr!("Your meter does not record the hours.")) } }
         @match hand_read {
-            Some(Some(bill)) => (traded(&bill.trading_figures(), &bill.usage(), page.contracts)),
-            Some(None) => (traded(&[], &Day::default(), page.contracts)),
+            Some(Some(bill)) => {
+                @let usage = bill.usage();
+                (traded(&bill.trading_figures(), &usage, usage.shortfall, page.contracts))
+            }
+            Some(None) => (traded(&[], &Day::default(), WattHours::ZERO, page.contracts)),
             None => {}
         }
     } }
@@ -335,7 +349,7 @@ fn month(page: &Home<'_>, links: Links) -> Html {
             (facts(&parts))
             @if let Some(text) = footprint.and_then(|it| it.purposes()) { p.soft { (text) } }
         } }
-        (traded(&trades, &total.day, page.contracts))
+        (traded(&trades, &total.day, WattHours(total.undelivered), page.contracts))
         @if let Some(battery) = page.month.battery { dl.facts.savings {
             dt { (tr!("Battery savings")) } dd { (shown::amount(battery.money)) }
         } }

@@ -31,6 +31,10 @@ pub(super) fn orders(account: &Account, point: PointId, done: &str) -> Html {
         "placed" => Some(tr!("Order placed.")),
         "amended" => Some(tr!("Order amended.")),
         "cancelled" => Some(tr!("Order cancelled.")),
+        "closed" => Some(tr!(
+            "Some or all of this order had already closed, and any rest is cancelled. Your closed \
+             orders show what was filled."
+        )),
         _ => None,
     };
     let then = account.address(point, "&done=cancelled#orders");
@@ -106,7 +110,8 @@ impl Range<'_> {
     fn row(&self, account: &Account, then: &str) -> Html {
         let first = self.0[0];
         let last = self.last();
-        let cancel = Sign::plain(cancel(self.ids().collect()), tr!("Cancel order"), then);
+        let cancel = Sign::plain(cancel(self.ids().collect()), tr!("Cancel order"), then)
+            .or_if_closed(account.address(first.point, "&done=closed#orders"));
         let inputs = html! {
             input type="hidden" name="order" value=(last.order);
             input type="hidden" name="count" value=(self.0.len());

@@ -124,7 +124,11 @@ impl Item {
             Kind::PoolBought | Kind::PoolSold => {
                 tr!("Automatic trades with your neighbors, at each interval's pool price.")
             }
-            Kind::Shortfall | Kind::Excess => {
+            Kind::Shortfall => tr!(
+                "The part of your filled orders that your surplus did not cover. Solar contracts \
+                 take their share of the surplus first."
+            ),
+            Kind::Excess => {
                 tr!("The part of your filled orders that your meters did not record.")
             }
             Kind::Wheeling => tr!("The network charge on energy bought within the park."),

@@ -69,6 +69,8 @@ pub struct Totals {
     pub sold_park: i64,
     /// Sales to the grid.
     pub sold_grid: i64,
+    /// Sales that were not delivered, whether the pool or the grid replaced them.
+    pub undelivered: i64,
     /// The retail price, if it is the same throughout.
     pub retail: Option<Price>,
     /// Each point's peak demand.
@@ -203,6 +205,7 @@ impl Settled {
                 .with_storage(lines, |_| self.line.feed_in.unwrap_or_default()),
             intervals: 1,
             estimated: is_estimate.into(),
+            undelivered: line.tranches.short.0,
             retail: Some(self.line.retail),
             peaks: vec![Peak {
                 point: self.line.point,
@@ -346,6 +349,7 @@ impl<'a> std::iter::Sum<&'a Totals> for Totals {
             received: add(|it| it.received),
             sold_park: add(|it| it.sold_park),
             sold_grid: add(|it| it.sold_grid),
+            undelivered: add(|totals| totals.undelivered),
             retail: first
                 .retail
                 .filter(|_| parts.iter().all(|it| it.retail == first.retail)),

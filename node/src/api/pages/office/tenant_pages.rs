@@ -1,9 +1,12 @@
 //! The tenant list, a tenant's page and the payment reminders.
 
 use wattle_formats::registration::ParticipantId;
+use wattle_office::Records as _;
+use wattle_office::plan::payout;
 use wattle_pages::frame::Part;
 use wattle_pages::office::{reminders, tenant, tenants};
 use wattle_reports::alerts::Kind;
+use wattle_state::journal::AccountId;
 
 use super::{OfficeContext, Page};
 use crate::api::pages::render_page;
@@ -16,7 +19,8 @@ pub(super) async fn page(context: OfficeContext) -> Page {
     let Some(id) = chosen(&context).filter(|id| context.park().name(*id).is_some()) else {
         return list(context).await;
     };
-    let account = Account::load(&context.api, id, None).await?;
+    let mut account = Account::load(&context.api, id, None).await?;
+    account.add_approved();
     let bills = bills::all(&account).await?;
     let disputes = disputes::threads(&context.api, Some(id)).await?;
     let state = context.ledger.state();
@@ -25,7 +29,26 @@ pub(super) async fn page(context: OfficeContext) -> Page {
         .active(state.clock().time)
         .filter(|it| it.participant == Some(id))
         .count();
-    let content = || tenant::page(&bills, &disputes, devices, &context.fields, context.park());
+    let balance = state.accounts.get(AccountId::Participant(id)).balance;
+    let withheld = {
+        let records = context.records();
+        payout::withheld(
+            &[records.unconfirmed_deposits(), records.unconfirmed_notes()].concat(),
+            id,
+        )
+    };
+    let position = account.position(balance).await?;
+    let refundable = position.map(|position| position.withholding(withheld).refundable());
+    let content = || {
+        tenant::page(
+            &bills,
+            refundable,
+            &disputes,
+            devices,
+            &context.fields,
+            context.park(),
+        )
+    };
     Ok(render_page(
         &context.api,
         &context.asked,

@@ -1,8 +1,9 @@
 //! The data that a tenant's Home, Energy and Bills pages share.
 
-use wattle_client::api::{Draft, Invoice, RegisteredPoint, Registry, SettledLine};
+use wattle_client::api::{Draft, Invoice, Position, RegisteredPoint, Registry, SettledLine};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, IntervalRange};
+use wattle_market::units::Money;
 use wattle_office::plan::documents::{self, Detail};
 use wattle_office::{Park, price_basis};
 use wattle_pages::frame::Content;
@@ -98,21 +99,36 @@ impl Account {
 
     /// The balance and what is due. It needs an account that was loaded with its draft.
     pub(in crate::api::pages) async fn summary(&self) -> Result<AccountSummary, Failure> {
-        let id = self.customer.id;
-        let mut posted = balance_of(&self.source.api, id).await?;
-        let mut position = self.draft.as_ref().and_then(|draft| draft.position(id));
-        if let Some(draft) = &self.draft
-            && is_latest(&self.source.api, draft).await?
-        {
-            position = position.map(|it| it.with_balance(posted.balance));
-        }
-
+        let mut posted = balance_of(&self.source.api, self.customer.id).await?;
+        let position = self.position(posted.balance).await?;
         Ok(documents::balance(
             &self.customer,
             position,
             &mut posted,
             self.park(),
         ))
+    }
+
+    /// The draft's position at a later balance, unless final settlement has overtaken the draft.
+    pub(in crate::api::pages) async fn position(
+        &self,
+        balance: Money,
+    ) -> Result<Option<Position>, Failure> {
+        let Some(draft) = &self.draft else {
+            return Ok(None);
+        };
+        let position = draft.position(self.customer.id);
+        if is_latest(&self.source.api, draft).await? {
+            return Ok(position.map(|position| position.with_balance(balance)));
+        }
+        Ok(position)
+    }
+
+    /// Counts the bills of approved months as due, as the office's lists do.
+    pub(in crate::api::pages) fn add_approved(&mut self) {
+        if let Some(draft) = &self.draft {
+            self.customer.add_approved(draft, self.today);
+        }
     }
 
     /// The tenant's past, present and future points.

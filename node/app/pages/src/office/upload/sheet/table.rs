@@ -157,5 +157,7 @@ fn remarks(row: &ConvertedRow<'_>, reading: Option<&Row>, columns: usize, fields
         }
         @if let Some(it) = reading { (reading_remarks(it, fields)) }
     };
-    html! { @if !all.0.is_empty() { tr.remarks { td colspan=(columns) { div { (all) } } } } }
+    html! { @if !crate::ui::is_blank(&all) {
+        tr.remarks { td colspan=(columns) { div { (all) } } }
+    } }
 }
