@@ -96,7 +96,7 @@ fn every_command_in_the_docs_parses() {
 #[test]
 fn the_guides_teach_every_listed_command() {
     let is_guide = |page: &PathBuf| {
-        !["reference", "internals", "changelog-archive.md"]
+        !["reference", "internals"]
             .iter()
             .any(|it| page.iter().any(|part| part == *it))
     };
