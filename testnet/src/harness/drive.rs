@@ -4,7 +4,7 @@
 //! of the machine cannot change a result. Each building sends to its own node and fails over to
 //! the others. An event is resent unchanged until it has an outcome.
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use wattle_ordered::Map;
 
@@ -28,10 +28,6 @@ const RESEND_AFTER: Duration = Duration::from_secs(5);
 pub struct Tally {
     /// Events with an outcome.
     pub events: AtomicU64,
-    /// Rejected items.
-    pub refused_items: AtomicU64,
-    /// Set to end the threads early.
-    pub stop: AtomicBool,
 }
 
 /// One building's connection and signers.
@@ -81,7 +77,6 @@ impl<'a> Submitter<'a> {
         let outcome = outcome.with_context(|| format!("{} was not recorded", action.name()))?;
         tally.events.fetch_add(1, Ordering::Relaxed);
         for item in outcome.items.iter().filter(|item| !item.is_accepted()) {
-            tally.refused_items.fetch_add(1, Ordering::Relaxed);
             if !may_be_rejected(action) {
                 bail!("{} was rejected: {}", action.name(), item.sentence);
             }
@@ -149,9 +144,7 @@ pub fn register(
 ) -> anyhow::Result<()> {
     let mut submitter = Submitter::new(park, keyring, BuildingId(1))?;
     for step in script.setup() {
-        if park.clock().step_file.is_some() {
-            park.advance_to(step.at)?;
-        }
+        park.advance_to(step.at)?;
         submitter.submit(step, tally)?;
     }
     // A lagging node would report outdated sequence numbers to the signers.

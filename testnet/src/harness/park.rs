@@ -30,22 +30,6 @@ use wattle_node::setup;
 use crate::harness::drive::STEP_TIMEOUT;
 use crate::harness::script::Script;
 
-/// The polling interval.
-const POLL: Duration = Duration::from_millis(20);
-
-/// What a park is started with.
-#[derive(Debug, Clone)]
-pub struct ParkSettings {
-    /// The program that provides `node run`, which is `wattle-testnet` itself.
-    pub program: PathBuf,
-    /// Nodes: 1, 3, 5 or 7.
-    pub nodes: u64,
-    /// Park time in one second of real time.
-    pub speed: u32,
-    /// Real time between the start and the first gate.
-    pub head_start: Duration,
-}
-
 /// A park and its node processes.
 #[derive(Debug)]
 pub struct Park {
@@ -76,27 +60,6 @@ impl Park {
         })
     }
 
-    /// Like [`Park::stepped`], but with a free-running clock, for benchmarks that measure delays.
-    ///
-    /// # Errors
-    /// If a file cannot be written, no ports are free, or the script's profile makes no park.
-    pub fn found(
-        folder: &Path,
-        script: &Script<'_>,
-        first_gate: Timestamp,
-        settings: &ParkSettings,
-    ) -> anyhow::Result<Self> {
-        let head_start_ms = u64::try_from(settings.head_start.as_millis())?;
-        let clock = ClockSettings {
-            speed: settings.speed,
-            wall_base_ms: wall_ms() + head_start_ms,
-            base_ms: first_gate.0,
-            slow_from_ms: Some(script.end().0),
-            step_file: None,
-        };
-        Self::create(folder, script, &settings.program, settings.nodes, clock)
-    }
-
     /// Writes keys, genesis and configurations to a directory without starting any process. Park
     /// time stands still until [`Park::advance_to`] is called; `speed` only scales timeouts.
     ///
@@ -113,18 +76,6 @@ impl Park {
             .with_context(|| format!("cannot create {}", folder.display()))?;
         let start = script.setup().first().context("the park is empty")?.at;
         let clock = ClockSettings::stepped(&folder.join("clock"), start, speed)?;
-        Self::create(folder, script, program, nodes, clock)
-    }
-
-    fn create(
-        folder: &Path,
-        script: &Script<'_>,
-        program: &Path,
-        nodes: u64,
-        clock: ClockSettings,
-    ) -> anyhow::Result<Self> {
-        fs::create_dir_all(folder)
-            .with_context(|| format!("cannot create {}", folder.display()))?;
         let ids: Vec<NodeId> = (1..=nodes).map(NodeId).collect();
         let data = |id: &NodeId| folder.join(format!("node-{id}"));
         let records = ids
@@ -218,16 +169,14 @@ impl Park {
         self.clock.park_time(wall_ms())
     }
 
-    /// Moves a stepped clock forward to `time`, or waits until a free-running clock reaches it.
+    /// Moves the clock forward to `time`.
     ///
     /// # Errors
     /// If the step file cannot be written.
     pub fn advance_to(&self, time: Timestamp) -> anyhow::Result<()> {
         while self.now() < time {
-            match self.clock.step_file {
-                Some(file) => file.set(time).context("cannot advance the test clock")?,
-                None => std::thread::sleep(POLL),
-            }
+            let file = self.step_file()?;
+            file.set(time).context("cannot advance the test clock")?;
         }
         Ok(())
     }
@@ -237,7 +186,7 @@ impl Park {
     /// # Errors
     /// If the step file or a configuration cannot be written.
     pub(crate) fn release_clock(&self) -> anyhow::Result<()> {
-        let file = self.clock.step_file.context("the clock is not stepped")?;
+        let file = self.step_file()?;
         let now = self.now();
         let wall_base_ms = wall_ms();
         let clock = ClockSettings {
@@ -256,8 +205,12 @@ impl Park {
 
     /// Lets a stepped clock run in real time until it is advanced again.
     pub(crate) fn run_clock(&self) -> anyhow::Result<()> {
-        let file = self.clock.step_file.context("the clock is not stepped")?;
+        let file = self.step_file()?;
         Ok(file.release(self.now(), wall_ms())?)
+    }
+
+    fn step_file(&self) -> anyhow::Result<StepFile> {
+        self.clock.step_file.context("the clock is not stepped")
     }
 
     /// The park's clock.

@@ -9,9 +9,7 @@ use wattle_formats::entry::Entry;
 use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::points::Points;
-use wattle_market::settlement::{
-    ParkTerms, PointInput, PointSettlement, Posting, Settlement, SettlementError,
-};
+use wattle_market::settlement::{ParkTerms, PointInput, PointSettlement, Posting, Settlement};
 use wattle_market::tariff::Tariff;
 use wattle_market::units::Price;
 use wattle_ordered::Map;
@@ -32,21 +30,6 @@ static CALENDARS: LazyLock<Vec<Calendar>> = LazyLock::new(published::calendars);
 /// Why a park's days could not be settled.
 #[derive(Debug, Error)]
 pub enum ReplayError {
-    /// The market refused, or an invariant broke.
-    #[error("interval {interval} cannot be settled")]
-    Settle {
-        /// Which interval.
-        interval: DeliveryInterval,
-        /// The settlement error.
-        #[source]
-        source: SettlementError,
-    },
-    /// The cash of a trade does not fit in 64 bits.
-    #[error("interval {interval}: the cash of a trade does not fit in 64 bits")]
-    Overflow {
-        /// Which interval.
-        interval: DeliveryInterval,
-    },
     /// The sums do not agree.
     #[error("the report does not add up")]
     Report(#[from] ReportError),
