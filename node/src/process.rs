@@ -1,5 +1,9 @@
-//! Child processes of the tests and the testnet. Each is killed on drop, so that a failed run
-//! leaves nothing behind.
+//! Child processes of the tests and the testnet, and the files of their parks. Each process is
+//! killed on drop, so that a failed run leaves nothing behind.
+
+mod park;
+
+pub use park::{ParkDirectory, free_address};
 
 use std::fs::{self, File};
 use std::io;

@@ -1,6 +1,6 @@
 //! Membership changes in a park of real processes.
 
-use crate::park::{Node, Park, free_port, participant, submit, wait_for};
+use crate::park::{Node, Park, participant, submit, wait_for};
 use crate::program::check_fatal;
 use std::fs;
 use std::path::PathBuf;
@@ -11,31 +11,16 @@ use wattle_formats::log::policy::Policy;
 use wattle_formats::nodes::{NodeRecord, NodeStanding};
 use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
-use wattle_market::point::BuildingId;
-use wattle_node::config::{RawConfig, RawPeer};
-use wattle_node::setup;
+use wattle_node::config::RawConfig;
+use wattle_node::process::ParkDirectory;
 use wattle_verify::claim::{Report, Status as Finding};
 use wattle_verify::directory::Directory;
 use wattle_verify::verify;
 
 /// The configuration of a node that is not in the genesis; it knows the addresses of all others.
 pub fn newcomer(park: &Park, node: u64) -> (RawConfig, NodeRecord) {
-    let data_dir = park.path(&format!("node-{node}"));
-    let building = BuildingId(u16::try_from(node).unwrap());
-    let record = setup::create_node_keys(&data_dir, NodeId(node), building, None).unwrap();
-    let address = |config: &RawConfig| RawPeer {
-        node: config.node,
-        address: config.p2p_listen.clone(),
-    };
-    let config = RawConfig {
-        node,
-        registration: Some(format!("registration-{node}").into()),
-        data_dir: format!("node-{node}").into(),
-        p2p_listen: format!("127.0.0.1:{}", free_port()),
-        peers: park.configs.iter().map(address).collect(),
-        ..park.configs[0].clone()
-    };
-    (config, record)
+    let directory = ParkDirectory(park.folder.path());
+    directory.newcomer(node, &park.configs).unwrap()
 }
 
 /// Registers a node, gives it the file, and starts it.

@@ -13,13 +13,11 @@ use wattle_formats::event::Action;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::SigningKey;
-use wattle_formats::nodes::NodeRecord;
-use wattle_formats::registration::{NodeId, Participant, ParticipantId, RuleSet};
+use wattle_formats::registration::{Participant, ParticipantId, RuleSet};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
-use wattle_market::point::BuildingId;
 use wattle_node::clock::{ClockSettings, wall_ms};
-use wattle_node::config::{RaftSettings, RawConfig, RawPeer};
-use wattle_node::process::{self, Process};
+use wattle_node::config::RawConfig;
+use wattle_node::process::{self, ParkDirectory, Process};
 use wattle_node::{ports, setup};
 
 pub(crate) use super::patience::PATIENCE;
@@ -99,24 +97,23 @@ impl Park {
         rules: &[RuleSet],
     ) -> Park {
         let folder = tempfile::tempdir().unwrap();
-        let data_dir = |node: u64| folder.path().join(format!("node-{node}"));
-        let records: Vec<NodeRecord> = (1..=nodes)
-            .map(|node| {
-                let building = BuildingId(u16::try_from(node).unwrap());
-                setup::create_node_keys(&data_dir(node), NodeId(node), building, None).unwrap()
-            })
-            .collect();
         let [registrar, treasurer, regulator] = [1, 2, 3].map(|n| SigningKey::from_seed(&[n; 32]));
         let administrative_keys = AdministrativeKeys {
             registrar: registrar.public(),
             treasurer: treasurer.public(),
             regulator: regulator.public(),
         };
-        let body = genesis_body("test", first, administrative_keys, records);
-        let genesis = Genesis::sign(&body, rules, None, &registrar).unwrap();
-        fs::write(folder.path().join("genesis"), genesis.signed()).unwrap();
-        setup::create_network_key(&folder.path().join("network.key")).unwrap();
-        let configs = configs(nodes, clock(folder.path()));
+        let sign = |records| {
+            let body = genesis_body("test", first, administrative_keys, records);
+            Genesis::sign(&body, rules, None, &registrar)
+        };
+
+        let directory = ParkDirectory(folder.path());
+        let (genesis, mut configs) = directory.found(nodes, clock(folder.path()), sign).unwrap();
+        for config in &mut configs {
+            config.raft.tick_ms = 20;
+        }
+
         let park = Park {
             folder,
             genesis,
@@ -140,7 +137,7 @@ impl Park {
     }
 
     pub fn config_path(&self, node: u64) -> PathBuf {
-        self.path(&format!("node-{node}.toml"))
+        ParkDirectory(self.folder.path()).config_path(node)
     }
 
     pub fn write_config(&self, config: &RawConfig) {
@@ -185,43 +182,6 @@ impl Park {
     pub fn author(&self, client: &Client, key: &SigningKey) -> Author {
         Author::fetch(client, self.id(), key.clone()).unwrap()
     }
-}
-
-fn configs(nodes: u64, clock: ClockSettings) -> Vec<RawConfig> {
-    let ports: Vec<u16> = (0..nodes).map(|_| free_port()).collect();
-    let address = |node: u64| format!("127.0.0.1:{}", ports[usize::try_from(node).unwrap() - 1]);
-    let config = |node: u64| RawConfig {
-        node,
-        registration: None,
-        data_dir: format!("node-{node}").into(),
-        genesis: "genesis".into(),
-        network_key: "network.key".into(),
-        passphrase_file: None,
-        event_key: None,
-        api_listen: "127.0.0.1:0".to_owned(),
-        p2p_listen: address(node),
-        peers: (1..=nodes)
-            .filter(|peer| *peer != node)
-            .map(|peer| RawPeer {
-                node: peer,
-                address: address(peer),
-            })
-            .collect(),
-        clock,
-        raft: RaftSettings {
-            tick_ms: 20,
-            ..RaftSettings::default()
-        },
-        witness: Vec::new(),
-        follow: Vec::new(),
-        tls: None,
-        allow_http: false,
-        public_url: None,
-        hide_names: false,
-        public_tls: None,
-        webhooks: None,
-    };
-    (1..=nodes).map(config).collect()
 }
 
 /// A port that nothing listens on at the moment, and that no other test of this process has.

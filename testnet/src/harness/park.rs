@@ -5,8 +5,8 @@ mod process;
 
 pub use process::NodeProcess;
 pub(crate) use process::status_kb;
-pub(crate) use wattle_node::process::Process;
 pub use wattle_node::process::wait_for;
+pub(crate) use wattle_node::process::{Process, free_address};
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -23,8 +23,8 @@ use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
 use wattle_market::point::BuildingId;
 use wattle_node::clock::{ClockSettings, wall_ms};
-use wattle_node::config::{RaftSettings, RawConfig, RawPeer};
-use wattle_node::ports::free_port;
+use wattle_node::config::RawConfig;
+use wattle_node::process::ParkDirectory;
 use wattle_node::setup;
 
 use crate::harness::drive::STEP_TIMEOUT;
@@ -46,7 +46,7 @@ impl Park {
         let mut nodes = Vec::new();
         let mut clock = ClockSettings::default();
         for record in &genesis.body().nodes {
-            let path = folder.join(format!("node-{}.toml", record.id));
+            let path = ParkDirectory(folder).config_path(record.id.0);
             let config: RawConfig = toml::from_str(&fs::read_to_string(&path)?)?;
             clock = config.clock;
             nodes.push(NodeProcess::create(program, path, &config)?);
@@ -76,26 +76,14 @@ impl Park {
             .with_context(|| format!("cannot create {}", folder.display()))?;
         let start = script.setup().first().context("the park is empty")?.at;
         let clock = ClockSettings::stepped(&folder.join("clock"), start, speed)?;
-        let ids: Vec<NodeId> = (1..=nodes).map(NodeId).collect();
-        let data = |id: &NodeId| folder.join(format!("node-{id}"));
-        let records = ids
-            .iter()
-            .map(|id| {
-                let building = BuildingId(u16::try_from(id.0)?);
-                Ok(setup::create_node_keys(&data(id), *id, building, None)?)
-            })
-            .collect::<anyhow::Result<Vec<_>>>()?;
-        let genesis = script.genesis(records)?;
-        fs::write(folder.join("genesis"), genesis.signed())?;
+
+        let sign = |records| script.genesis(records);
+        let (genesis, configs) = ParkDirectory(folder).found(nodes, clock, sign)?;
         fs::write(folder.join("policy"), genesis.policy().to_string())?;
-        setup::create_network_key(&folder.join("network.key"))?;
-        let configs = ids
-            .iter()
-            .map(|id| node_config(folder, *id, data(id), clock));
-        let configs: Vec<RawConfig> = configs.collect::<Result<_, _>>()?;
+
         let nodes = configs
-            .iter()
-            .map(|config| connect(folder, program, config.clone(), &configs));
+            .into_iter()
+            .map(|config| create_node(folder, program, config));
         let nodes = nodes.collect::<Result<_, _>>()?;
         Ok(Self {
             folder: folder.to_owned(),
@@ -300,54 +288,15 @@ pub fn client(urls: &[String]) -> anyhow::Result<Client> {
     Ok(Client::new(urls)?.with_retries(Duration::from_secs(60)))
 }
 
-pub(crate) fn free_address() -> anyhow::Result<String> {
-    let port = free_port().context("no free ports on 127.0.0.1")?;
-    Ok(format!("127.0.0.1:{port}"))
-}
-
-/// The configuration of a node on free loopback ports, without peers.
-pub(crate) fn node_config(
-    folder: &Path,
-    id: NodeId,
-    data_dir: PathBuf,
-    clock: ClockSettings,
-) -> anyhow::Result<RawConfig> {
-    Ok(RawConfig {
-        node: id.0,
-        registration: None,
-        data_dir,
-        genesis: folder.join("genesis"),
-        network_key: folder.join("network.key"),
-        passphrase_file: None,
-        event_key: None,
+/// Writes a new node's configuration, with full paths and an API address that survives a restart.
+fn create_node(folder: &Path, program: &Path, config: RawConfig) -> anyhow::Result<NodeProcess> {
+    let path = ParkDirectory(folder).config_path(config.node);
+    let config = RawConfig {
+        data_dir: folder.join(&config.data_dir),
+        genesis: folder.join(&config.genesis),
+        network_key: folder.join(&config.network_key),
         api_listen: free_address()?,
-        p2p_listen: free_address()?,
-        peers: Vec::new(),
-        clock,
-        raft: RaftSettings::default(),
-        witness: Vec::new(),
-        follow: Vec::new(),
-        tls: None,
-        allow_http: false,
-        public_url: None,
-        hide_names: false,
-        public_tls: None,
-        webhooks: None,
-    })
-}
-
-/// Creates a node whose peers are the other `members`.
-fn connect(
-    folder: &Path,
-    program: &Path,
-    mut config: RawConfig,
-    members: &[RawConfig],
-) -> anyhow::Result<NodeProcess> {
-    for peer in members.iter().filter(|peer| peer.node != config.node) {
-        let node = peer.node;
-        let address = peer.p2p_listen.clone();
-        config.peers.push(RawPeer { node, address });
-    }
-    let path = folder.join(format!("node-{}.toml", config.node));
+        ..config
+    };
     NodeProcess::create(program, path, &config)
 }

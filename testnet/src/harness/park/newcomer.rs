@@ -6,11 +6,10 @@ use std::path::PathBuf;
 use anyhow::Context;
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::registration::NodeId;
-use wattle_market::point::BuildingId;
 use wattle_node::config::RawConfig;
-use wattle_node::setup;
+use wattle_node::process::ParkDirectory;
 
-use super::{NodeProcess, Park, connect, node_config};
+use super::{NodeProcess, Park, create_node};
 
 impl Park {
     /// Creates a node's keys and configuration, with `others` as peers. It can start once the
@@ -20,15 +19,15 @@ impl Park {
         id: NodeId,
         others: &[&NodeProcess],
     ) -> anyhow::Result<(NodeProcess, NodeRecord)> {
-        let data = self.folder.join(format!("node-{id}"));
-        let building = BuildingId(u16::try_from(id.0)?);
-        let record = setup::create_node_keys(&data, id, building, None)?;
         let members = others.iter().map(|node| node.read_config());
         let members: Vec<RawConfig> = members.collect::<Result<_, _>>()?;
         let program = others.first().context("a node joins others")?.program();
-        let mut config = node_config(&self.folder, id, data, members[0].clock)?;
+
+        let (mut config, record) = ParkDirectory(&self.folder).newcomer(id.0, &members)?;
         config.registration = Some(self.registration(id));
-        Ok((connect(&self.folder, program, config, &members)?, record))
+        // The others may have been moved to network namespaces, but this node is on loopback.
+        config.allow_http = false;
+        Ok((create_node(&self.folder, program, config)?, record))
     }
 
     /// The path of a new node's registration.
