@@ -15,6 +15,8 @@ use wattle_formats::registration::NodeId;
 use wattle_node::config::RawConfig;
 use wattle_node::process::Process;
 
+use crate::harness::drive::STEP_TIMEOUT;
+
 /// Linux reports CPU time in hundredths of a second on all supported architectures.
 const TICK_MS: u64 = 10;
 /// The timeout for a graceful stop.
@@ -124,6 +126,12 @@ impl NodeProcess {
             .with_context(|| format!("cannot start node {}", self.id))?;
         *self.child() = Some(child);
         Ok(())
+    }
+
+    /// Starts it, and waits until it listens.
+    pub(crate) fn start_and_wait(&self) -> anyhow::Result<()> {
+        self.start()?;
+        self.wait_until_ready(STEP_TIMEOUT)
     }
 
     /// The program, in its namespace.

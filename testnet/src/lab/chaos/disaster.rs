@@ -20,7 +20,6 @@ use wattle_verify::{Options, verify_with};
 use super::HEALED_MAX;
 use super::history::Write;
 use super::members::Members;
-use crate::harness::drive::STEP_TIMEOUT;
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::park::{NodeProcess, Park, wait_for};
 use crate::lab::random::Random;
@@ -174,8 +173,7 @@ fn restore(
         wattle_node::setup::write_config(node.config(), &config)?;
         fs::write(park.registration(node.id()), plan.to_file())?;
         wattle_node::restore::run(node.config(), backup)?;
-        node.start()?;
-        node.wait_until_ready(STEP_TIMEOUT)?;
+        node.start_and_wait()?;
     }
     Ok(nodes)
 }

@@ -23,7 +23,6 @@ use super::caller::{Addresses, Caller};
 use super::disk::SmallDisk;
 use super::fault::Fault;
 use super::network::Network;
-use crate::harness::drive::STEP_TIMEOUT;
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::park::{NodeProcess, Park, client, wait_for};
 use crate::lab::chaos::flow::Flow;
@@ -146,8 +145,7 @@ impl<'a> Members<'a> {
             Admission::Registered { event, members }.to_file(),
         )?;
         self.network.connect(&mut node)?;
-        node.start()?;
-        node.wait_until_ready(STEP_TIMEOUT)?;
+        node.start_and_wait()?;
         self.newcomers.push(node);
         self.present.push(record);
         self.set_standing(id, NodeStanding::Voter)

@@ -94,12 +94,12 @@ impl Run<'_> {
                 offline = Some(self.kill_one(park)?);
             }
             if let Some(node) = offline.take_if(|_| interval == back) {
-                restart(park, node)?;
+                park.node(node)?.start_and_wait()?;
             }
             driver.submit(steps, tally)?;
             self.tick(&observer, park, progress, tally, offline);
         }
-        offline.map_or(Ok(()), |node| restart(park, node))
+        offline.map_or(Ok(()), |node| park.node(node)?.start_and_wait())
     }
 
     fn tick(
@@ -175,12 +175,6 @@ fn pace(park: &Park, interval: DeliveryInterval, began: Instant, speed: u32) -> 
     }
     std::thread::sleep(length.saturating_sub(began.elapsed()));
     Ok(())
-}
-
-fn restart(park: &Park, node: NodeId) -> anyhow::Result<()> {
-    let process = park.node(node)?;
-    process.start()?;
-    process.wait_until_ready(STEP_TIMEOUT)
 }
 
 fn progress_bar(intervals: u64) -> ProgressBar {

@@ -245,7 +245,7 @@ fn restart(demo: &DemoPark, number: Option<u64>) -> anyhow::Result<String> {
     nodes.retain(|node| !node.is_started());
     let mut lines = Vec::new();
     for node in nodes {
-        demo.restart(node.id())?;
+        node.start_and_wait()?;
         lines.push(tr!("Restarted node {}.", node.id()));
     }
     lines.push(state(demo)?);

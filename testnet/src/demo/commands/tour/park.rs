@@ -10,7 +10,7 @@ use anyhow::Context;
 use jiff::civil::{Date, date};
 use wattle_client::api::{Role, Status};
 use wattle_formats::event::Action;
-use wattle_formats::registration::{BoundaryMeter, MeterKind, NodeId};
+use wattle_formats::registration::{BoundaryMeter, MeterKind};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::BuildingId;
 use wattle_market::units::WattHours;
@@ -172,12 +172,6 @@ impl DemoPark {
     /// Whether enough nodes run to elect a leader and record entries.
     pub(super) fn has_majority(&self) -> bool {
         2 * self.running().count() > self.park.nodes().len()
-    }
-
-    pub(super) fn restart(&self, node: NodeId) -> anyhow::Result<()> {
-        let process = self.park.node(node)?;
-        process.start()?;
-        process.wait_until_ready(STEP_TIMEOUT)
     }
 
     /// A link that signs a browser in to a running node, as a tenant or else as the office.

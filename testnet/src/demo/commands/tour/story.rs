@@ -202,7 +202,7 @@ fn kill_leader(demo: &DemoPark) -> Result<(), Failure> {
         shown::grouped(old.tree_size.into())
     ))?;
     demo.advance(demo.second_day_at(22))?;
-    demo.restart(old.node)?;
+    demo.park.node(old.node)?.start_and_wait()?;
     let agreeing = demo.seal()?.len();
     print_paragraph(&tr!(
         "An hour of trading later, node {0} returned. All {1} nodes have the same ledger.",
