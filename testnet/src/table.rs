@@ -1,54 +1,14 @@
 //! The testnet's table style and precision, on top of `wattle-words`.
 
-use std::fmt;
-
 use wattle_market::units::WattHours;
 pub use wattle_words::shown::decimal;
+use wattle_words::table::Table;
 
-/// A column's alignment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Align {
-    /// Words.
-    Left,
-    /// Numbers.
-    Right,
-}
-
-/// A table that knows its columns; it is laid out when it is shown.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Table(wattle_words::table::Table);
-
-impl Table {
-    /// A table without rows.
-    #[must_use]
-    pub fn new(columns: &[(&str, Align)]) -> Self {
-        let head = |(name, align): &(&str, Align)| match align {
-            Align::Left => (*name).to_owned(),
-            Align::Right => format!(">{name}"),
-        };
-        let mut table = Self(wattle_words::table::Table::of(columns.iter().map(head)));
-        table.rule();
-        table
-    }
-
-    /// Adds a row.
-    ///
-    /// # Panics
-    /// If it has not one cell for each column.
-    pub fn row(&mut self, cells: Vec<String>) {
-        self.0.row(cells);
-    }
-
-    /// Adds a line across, such as above a total.
-    pub(crate) fn rule(&mut self) {
-        self.0.rule();
-    }
-}
-
-impl fmt::Display for Table {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(formatter)
-    }
+/// A table with a rule under its header. A heading that starts with `>` is aligned right.
+pub(crate) fn ruled_table(header: &[impl ToString]) -> Table {
+    let mut table = Table::of(header.iter().map(ToString::to_string));
+    table.rule();
+    table
 }
 
 /// Kilowatt-hours with one decimal and thousands separators: `12,345.6`.
@@ -93,11 +53,11 @@ mod tests {
 
     #[test]
     fn columns_are_as_wide_as_their_widest_cell() {
-        let mut table = Table::new(&[("Tenant", Align::Left), ("kWh", Align::Right)]);
-        table.row(vec!["mill".into(), "12,345.6".into()]);
-        table.row(vec!["电信".into(), "7.0".into()]);
+        let mut table = ruled_table(&["Tenant", ">kWh"]);
+        table.row(vec!["mill".to_owned(), "12,345.6".to_owned()]);
+        table.row(vec!["电信".to_owned(), "7.0".to_owned()]);
         table.rule();
-        table.row(vec!["Park".into(), "12,352.6".into()]);
+        table.row(vec!["Park".to_owned(), "12,352.6".to_owned()]);
         let expect = "\
 Tenant       kWh
 ----------------

@@ -17,7 +17,7 @@ use crate::harness::datasets::{self, park, simbench};
 use crate::harness::dispatch::Dispatch;
 use crate::harness::profile::{MeterKind, PARK_UTC_OFFSET_MINUTES, ParkProfile, first_interval_of};
 use crate::harness::replay::ParkPrices;
-use crate::table::{Align, Table};
+use crate::table::ruled_table;
 
 /// How many days it lasts.
 const DAYS: usize = 5;
@@ -112,11 +112,11 @@ impl Storm {
     pub(crate) fn render(&self) -> String {
         let hours = |minutes: u64| format!("{}:{:02}", minutes / 60, minutes % 60);
         let away = hours(OUTAGE_INTERVALS.len() as u64 * 15);
-        let mut table = Table::new(&[
-            ("Critical load", Align::Left),
-            ("Demand, kWh", Align::Right),
-            ("With optimizer", Align::Right),
-            ("Without", Align::Right),
+        let mut table = ruled_table(&[
+            "Critical load",
+            ">Demand, kWh",
+            ">With optimizer",
+            ">Without",
         ]);
         for one in &self.served {
             let needed = format!("{:.1}", one.needed.0 as f64 / 1e3);

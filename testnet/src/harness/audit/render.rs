@@ -4,13 +4,14 @@ use std::fmt::Write as _;
 
 use wattle_market::units::{Price, WattHours};
 use wattle_words::shown;
+use wattle_words::table::Table;
 
 use super::{Audit, Tenant};
 use crate::harness::profile::park_time;
 use crate::harness::report::render::{
-    Column, format_volume, kwh, savings, savings_table, table_with_totals,
+    Column, format_volume, kwh, kwh_table, savings, savings_table,
 };
-use crate::table::{Table, decimal, kilowatt_hours, per_cent};
+use crate::table::{decimal, kilowatt_hours, per_cent};
 
 impl Audit {
     /// Energy, money, totals and the verdict, claim by claim.
@@ -37,9 +38,7 @@ impl Audit {
             ("Grid in", |tenant| tenant.imported_wh.0),
             ("Grid out", |tenant| tenant.exported_wh.0),
         ];
-        table_with_totals(["Tenant"], columns, self.rows(), |wh| {
-            kilowatt_hours(WattHours(wh))
-        })
+        kwh_table(columns, self.rows())
     }
 
     fn money_table(&self) -> Table {

@@ -4,10 +4,11 @@ use std::fmt::Write;
 
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::shown;
+use wattle_words::table::Table;
 
 use super::{CARBON_FACTOR, PointFigures, Report, TradeFigures};
 use crate::harness::profile::{ParkProfile, park_time};
-use crate::table::{Align, Table, decimal, kilowatt_hours, per_cent};
+use crate::table::{decimal, kilowatt_hours, per_cent, ruled_table};
 
 impl Report {
     /// Renders energy and money by tenant, then the park's totals. Names come from the profile.
@@ -37,9 +38,7 @@ impl Report {
         let rows = self
             .labeled_points(profile)
             .map(|([name, _], row)| ([name], row));
-        table_with_totals(["Tenant"], columns, rows, |wh| {
-            kilowatt_hours(WattHours(wh))
-        })
+        kwh_table(columns, rows)
     }
 
     /// What each tenant paid and saved, in yuan.
@@ -151,14 +150,13 @@ fn trades(figures: &TradeFigures) -> String {
 /// A column's heading and how to get its value from a row.
 pub(crate) type Column<R> = (&'static str, fn(&R) -> i64);
 
-/// A table of labelled rows that ends with the park's totals.
-pub(crate) fn table_with_totals<'a, R: 'a, const N: usize>(
-    labels: [&str; N],
+/// A table of the tenants' energy in kWh that ends with the park's totals.
+pub(crate) fn kwh_table<'a, R: 'a>(
     columns: &[Column<R>],
-    rows: impl Iterator<Item = ([String; N], &'a R)>,
-    show: fn(i64) -> String,
+    rows: impl Iterator<Item = ([String; 1], &'a R)>,
 ) -> Table {
-    with_totals(labels, "Park", columns, rows, show).0
+    let show = |wh: i64| kilowatt_hours(WattHours(wh));
+    with_totals(["Tenant"], "Park", columns, rows, show).0
 }
 
 /// A table of money whose last column is the saving. Behind one connection, trading leaves the
@@ -187,9 +185,9 @@ fn with_totals<'a, R: 'a, const N: usize>(
     rows: impl Iterator<Item = ([String; N], &'a R)>,
     show: fn(i64) -> String,
 ) -> (Table, Vec<i64>) {
-    let mut headings = labels.map(|label| (label, Align::Left)).to_vec();
-    headings.extend(columns.iter().map(|(name, _)| (*name, Align::Right)));
-    let mut table = Table::new(&headings);
+    let mut headings = labels.map(str::to_owned).to_vec();
+    headings.extend(columns.iter().map(|(name, _)| format!(">{name}")));
+    let mut table = ruled_table(&headings);
     let mut totals = vec![0; columns.len()];
     for (names, row) in rows {
         let mut cells = names.to_vec();

@@ -6,7 +6,7 @@ use wattle_market::units::WattHours;
 
 use super::park::{Energy, Park};
 use super::plan::Case;
-use crate::table::{Align, Table, kilowatt_hours};
+use crate::table::{kilowatt_hours, ruled_table};
 
 const JULY: &str = "2016-07";
 const AUGUST: &str = "2016-08";
@@ -64,7 +64,7 @@ pub(super) fn findings(parks: &[Park], summary: &Value) -> anyhow::Result<String
         summary["leads"]
     );
 
-    let mut table = Table::new(&["Park", "Planted", "Reported"].map(|name| (name, Align::Left)));
+    let mut table = ruled_table(&["Park", "Planted", "Reported"]);
     let mut ordinary = 0;
     for park in parks {
         let (planted, expected) = park.case.expectation();

@@ -4,7 +4,7 @@ use anyhow::Context;
 
 use super::checks::list;
 use super::regulator::Outcome;
-use crate::table::{Align, Table};
+use crate::table::ruled_table;
 
 const NATIONAL_PARKS: f64 = 15_000.0;
 
@@ -80,12 +80,14 @@ impl Costs {
     }
 
     pub(super) fn text(&self, tenants: u16) -> String {
-        let mut columns = vec![("Per park", Align::Left)];
-        columns.extend(
-            ["Entries", "CPU s", "Peak MB", "Fetched MB", "Written MB"]
-                .map(|name| (name, Align::Right)),
-        );
-        let mut table = Table::new(&columns);
+        let mut table = ruled_table(&[
+            "Per park",
+            ">Entries",
+            ">CPU s",
+            ">Peak MB",
+            ">Fetched MB",
+            ">Written MB",
+        ]);
         table.row(self.ordinary.row("Ordinary day, mean"));
         table.row(self.close.row("Day of the month close"));
         table.row(self.last.row("Last day"));
