@@ -30,23 +30,6 @@ use crate::harness::replay::ParkPrices;
 const TENANTS: usize = 3;
 const INTERVALS: u64 = 3;
 
-/// A splitmix64 generator, so that a seed always gives the same mutation.
-#[derive(Debug, Clone)]
-pub struct SplitMix64(Mutator);
-
-impl SplitMix64 {
-    /// The stream of a seed.
-    #[must_use]
-    pub fn from_seed(seed: u64) -> Self {
-        Self(Mutator::new(seed))
-    }
-
-    /// A number below a bound, which is not 0.
-    pub(crate) fn below(&mut self, bound: usize) -> usize {
-        self.0.below(bound)
-    }
-}
-
 /// The honest export and everything a forger may hold.
 pub(crate) struct Forger {
     recording: Recording,
@@ -152,7 +135,7 @@ impl Forger {
     /// The mutation for a seed, or `None` if it leaves the export unchanged.
     #[must_use]
     pub(crate) fn forge(&self, seed: u64) -> Option<ForgedExport> {
-        let mut rng = SplitMix64::from_seed(seed);
+        let mut rng = Mutator::new(seed);
         let forged = if rng.below(2) == 0 {
             without_keys(&self.files, &mut rng)
         } else {
@@ -162,7 +145,7 @@ impl Forger {
     }
 
     /// A forger with the node's keys changes leaves and rebuilds everything else.
-    fn with_all_keys(&self, rng: &mut SplitMix64) -> ForgedExport {
+    fn with_all_keys(&self, rng: &mut Mutator) -> ForgedExport {
         let (what, leaves) = self.other_leaves(0, rng);
         ForgedExport {
             what,
@@ -171,7 +154,7 @@ impl Forger {
     }
 
     /// The leaves with one change at or after a place.
-    fn other_leaves(&self, from: usize, rng: &mut SplitMix64) -> (String, Vec<Vec<u8>>) {
+    fn other_leaves(&self, from: usize, rng: &mut Mutator) -> (String, Vec<Vec<u8>>) {
         let mut leaves = self.recording.leaves().to_vec();
         let at = from + rng.below(leaves.len() - from);
         let what = match rng.below(7) {
@@ -208,7 +191,7 @@ impl Forger {
 }
 
 /// The forger without keys changes one file.
-fn without_keys(honest: &Files, rng: &mut SplitMix64) -> ForgedExport {
+fn without_keys(honest: &Files, rng: &mut Mutator) -> ForgedExport {
     let mut files = honest.clone();
     let paths: Vec<String> = files.0.keys().cloned().collect();
     let path = paths[rng.below(paths.len())].clone();
@@ -248,7 +231,7 @@ mod tests {
 
     #[test]
     fn a_seed_gives_the_splitmix64_sequence() {
-        let mut rng = SplitMix64::from_seed(1_234_567);
+        let mut rng = Mutator::new(1_234_567);
         let drawn = [(); 3].map(|()| rng.below(1_000_000));
         assert_eq!(drawn, [365_317, 807_973, 370_423]);
     }

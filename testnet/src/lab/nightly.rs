@@ -9,9 +9,8 @@ mod auctions;
 mod day;
 mod outcome;
 
-use std::fmt;
-
-use crate::lab::doctor::SplitMix64;
+use thiserror::Error;
+use wattle_fuzz::mutate::Mutator;
 
 /// Random auctions compared with the reference each day, in addition to the park's own.
 const AUCTIONS_A_DAY: usize = 20;
@@ -36,25 +35,14 @@ pub struct CampaignTotals {
 }
 
 /// A day that violates an invariant.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[error("seed {seed}: {what}; reproduce with: wattle-testnet nightly --days 1 --seed {seed}")]
 pub struct InvariantViolation {
     /// The day's seed.
     pub seed: u64,
     /// The violation.
     pub what: String,
 }
-
-impl fmt::Display for InvariantViolation {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            formatter,
-            "seed {}: {}; reproduce with: wattle-testnet nightly --days 1 --seed {}",
-            self.seed, self.what, self.seed
-        )
-    }
-}
-
-impl std::error::Error for InvariantViolation {}
 
 impl CampaignTotals {
     /// Simulates and checks the day for a seed.
@@ -63,7 +51,7 @@ impl CampaignTotals {
     /// [`InvariantViolation`] with the violated invariant.
     pub fn simulate_day(&mut self, seed: u64) -> Result<(), InvariantViolation> {
         let broken = |what: String| InvariantViolation { seed, what };
-        let mut rng = SplitMix64::from_seed(seed);
+        let mut rng = Mutator::new(seed);
         for _ in 0..AUCTIONS_A_DAY {
             auctions::compare(&mut rng).map_err(broken)?;
             self.auctions += 1;
@@ -74,12 +62,12 @@ impl CampaignTotals {
         let at_once = day.live(day::ReadingArrivals::AtOnce).map_err(broken)?;
         lived.compare(&at_once).map_err(broken)?;
         self.days += 1;
-        self.entries += lived.entries + at_once.entries;
-        self.settled += lived.settled;
-        self.adjusted += lived.adjusted;
-        self.traded += lived.traded;
-        self.substituted += lived.substituted;
-        self.auctions += lived.auctions;
+        self.entries += lived.totals.entries + at_once.totals.entries;
+        self.settled += lived.totals.settled;
+        self.adjusted += lived.totals.adjusted;
+        self.traded += lived.totals.traded;
+        self.substituted += lived.totals.substituted;
+        self.auctions += lived.totals.auctions;
         Ok(())
     }
 }
@@ -90,7 +78,7 @@ mod tests {
     use day::{Day, ReadingArrivals};
 
     fn random_day_outcome(seed: u64, arrivals: ReadingArrivals) -> outcome::DayOutcome {
-        let day = Day::random(&mut SplitMix64::from_seed(seed));
+        let day = Day::random(&mut Mutator::new(seed));
         day.live(arrivals).unwrap()
     }
 
@@ -99,7 +87,7 @@ mod tests {
         let one = random_day_outcome(1, ReadingArrivals::BitByBit);
         let at_once = random_day_outcome(1, ReadingArrivals::AtOnce);
         assert_eq!(one.compare(&at_once), Ok(()));
-        assert!(one.adjusted > 0 && at_once.adjusted == 0);
+        assert!(one.totals.adjusted > 0 && at_once.totals.adjusted == 0);
         let difference = one
             .compare(&random_day_outcome(2, ReadingArrivals::AtOnce))
             .unwrap_err();
@@ -112,9 +100,9 @@ mod tests {
     #[test]
     fn posting_that_is_one_nano_yuan_off_is_detected() {
         let mut lived = random_day_outcome(1, ReadingArrivals::BitByBit);
-        assert_eq!(lived.check(&mut SplitMix64::from_seed(9)), Ok(()));
+        assert_eq!(lived.check(&mut Mutator::new(9)), Ok(()));
         lived.tamper();
-        let found = lived.check(&mut SplitMix64::from_seed(9)).unwrap_err();
+        let found = lived.check(&mut Mutator::new(9)).unwrap_err();
         assert!(found.contains("sum to 1"), "{found}");
     }
 

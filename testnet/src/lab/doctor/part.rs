@@ -3,12 +3,13 @@
 use wattle_formats::codec;
 use wattle_formats::entry::Entry;
 use wattle_formats::log::Policy;
+use wattle_fuzz::mutate::Mutator;
 use wattle_ordered::Map;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_verify::cut::{CutAt, cut, find_seal};
 use wattle_verify::start::StartProof;
 
-use super::{Files, ForgedExport, Forger, SplitMix64};
+use super::{Files, ForgedExport, Forger};
 
 /// The path of the state, which is short in a small park.
 pub(super) const STATE: &str = "state/00000";
@@ -58,7 +59,7 @@ impl Forger {
     /// is the valid full export.
     #[must_use]
     pub(crate) fn forge_part(&self, seed: u64) -> Option<ForgedExport> {
-        let mut rng = SplitMix64::from_seed(seed);
+        let mut rng = Mutator::new(seed);
         let honest = &self.part.files;
         let doctored = match rng.below(4) {
             0 | 1 => super::without_keys(honest, &mut rng),
@@ -71,7 +72,7 @@ impl Forger {
     }
 
     /// Replaces the opening state or its seal with a well-formed one that does not match.
-    fn forge_opening_state(&self, rng: &mut SplitMix64) -> ForgedExport {
+    fn forge_opening_state(&self, rng: &mut Mutator) -> ForgedExport {
         let mut files = self.part.files.clone();
         let [state, start] = &self.part.other;
         let what = match rng.below(4) {
@@ -108,7 +109,7 @@ impl Forger {
     }
 
     /// Changes leaves after the seal, and rebuilds all hashes and signatures.
-    fn forge_later_leaves(&self, rng: &mut SplitMix64) -> ForgedExport {
+    fn forge_later_leaves(&self, rng: &mut Mutator) -> ForgedExport {
         let from = self.part.from;
         let (what, leaves) = self.other_leaves(from, rng);
         let mut files = self.part.files.clone();

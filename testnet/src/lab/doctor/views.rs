@@ -11,10 +11,11 @@ use wattle_formats::entry::Entry;
 use wattle_formats::event::SignedEvent;
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_formats::view::{Header, PartWriter, Record, gather, make, parse_part, part_path};
+use wattle_fuzz::mutate::Mutator;
 use wattle_verify::claim::{Claim, Status};
 use wattle_verify::view::{ViewReport, verify_view};
 
-use super::{Files, ForgedExport, Forger, SplitMix64, is_failed_or_newer};
+use super::{Files, ForgedExport, Forger, is_failed_or_newer};
 
 /// A tampered view, and the check that must fail (any check if `None`).
 #[derive(Debug)]
@@ -74,7 +75,7 @@ impl Forger {
     /// The tampered view for a seed. `None` if the mutation did not apply, or gave a true view.
     #[must_use]
     pub(crate) fn forge_view(&self, seed: u64) -> Option<ForgedView> {
-        let mut rng = SplitMix64::from_seed(seed);
+        let mut rng = Mutator::new(seed);
         let count = self.participants().len();
         let participant = self.participants()[rng.below(count)];
         let honest = self.view(participant);
@@ -94,7 +95,7 @@ impl Forger {
         registry.participants().map(|(id, _)| id).collect()
     }
 
-    fn changed_file(&self, honest: &Files, rng: &mut SplitMix64) -> ForgedView {
+    fn changed_file(&self, honest: &Files, rng: &mut Mutator) -> ForgedView {
         let mut files = honest.clone();
         let what = change_file(&mut files, rng);
         ForgedView {
@@ -108,7 +109,7 @@ impl Forger {
         &self,
         participant: ParticipantId,
         honest: &Files,
-        rng: &mut SplitMix64,
+        rng: &mut Mutator,
     ) -> Option<ForgedView> {
         let mut leaves = leaves_of(honest);
         let at = 1 + rng.below(leaves.len() - 1);
@@ -197,7 +198,7 @@ impl Forger {
     fn forge_signed_log(
         &self,
         participant: ParticipantId,
-        rng: &mut SplitMix64,
+        rng: &mut Mutator,
     ) -> Option<ForgedView> {
         let mut leaves = self.recording.leaves().to_vec();
         let own: Vec<usize> = (0..leaves.len())
@@ -242,7 +243,7 @@ impl Forger {
         &self,
         participant: ParticipantId,
         leaves: &Leaves,
-        rng: &mut SplitMix64,
+        rng: &mut Mutator,
     ) -> Option<usize> {
         let registry = gather(&self.files).expect("the honest export can be read");
         let events: Vec<(usize, _)> = leaves
@@ -284,7 +285,7 @@ fn settles(leaf: &[u8], of: ParticipantId) -> bool {
 }
 
 /// The place of one of the leaves with a fact of a kind.
-fn pick(leaves: &Leaves, rng: &mut SplitMix64, is: impl Fn(&Fact) -> bool) -> Option<usize> {
+fn pick(leaves: &Leaves, rng: &mut Mutator, is: impl Fn(&Fact) -> bool) -> Option<usize> {
     let places: Vec<usize> = leaves
         .iter()
         .enumerate()
@@ -335,7 +336,7 @@ fn with_leaves(view: &Files, participant: ParticipantId, leaves: &Leaves) -> Fil
 }
 
 /// Changes, cuts, lengthens or removes one file.
-fn change_file(files: &mut Files, rng: &mut SplitMix64) -> String {
+fn change_file(files: &mut Files, rng: &mut Mutator) -> String {
     let paths: Vec<String> = files.0.keys().cloned().collect();
     let path = paths[rng.below(paths.len())].clone();
     let bytes = files

@@ -1,15 +1,14 @@
 //! Random call auctions, which the engine must clear as the reference does.
 
+use wattle_fuzz::mutate::Mutator;
 use wattle_market::auction::{Quote, clear};
 use wattle_market::units::{Price, WattHours};
 use wattle_testkit::reference;
 
-use crate::lab::doctor::SplitMix64;
-
 /// Prices of a random auction lie on a grid of so many, so that levels have several orders.
 const LEVELS: usize = 12;
 
-fn quotes(rng: &mut SplitMix64) -> Vec<Quote<u32>> {
+fn quotes(rng: &mut Mutator) -> Vec<Quote<u32>> {
     let count = rng.below(12);
     let keys = 1u32..;
     let mut quotes: Vec<Quote<u32>> = keys
@@ -33,7 +32,7 @@ fn quotes(rng: &mut SplitMix64) -> Vec<Quote<u32>> {
 }
 
 /// Compares the engine with the reference on a random auction.
-pub(super) fn compare(rng: &mut SplitMix64) -> Result<(), String> {
+pub(super) fn compare(rng: &mut Mutator) -> Result<(), String> {
     let asks = quotes(rng);
     let bids = quotes(rng);
     let fast = clear(&asks, &bids);

@@ -10,6 +10,7 @@ use wattle_formats::registration::{
     Point, Role, RuleSet, TariffId,
 };
 use wattle_formats::rejection::Rejection;
+use wattle_fuzz::mutate::Mutator;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
 use wattle_market::point::{BuildingId, PointId};
@@ -20,7 +21,6 @@ use wattle_market::units::{Money, Price, WattHours};
 use super::outcome::{DayOutcome, FIRST};
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::solo::{NODE, SoloPark};
-use crate::lab::doctor::SplitMix64;
 
 const INTERVALS: u64 = 4;
 /// When the day's points end, so that neither this month nor the next has other intervals.
@@ -85,7 +85,7 @@ pub(super) struct Day {
 }
 
 /// An energy: often nothing, often tiny, sometimes large.
-fn energy(rng: &mut SplitMix64) -> i64 {
+fn energy(rng: &mut Mutator) -> i64 {
     match rng.below(10) {
         0..3 => 0,
         3..6 => rng.below(9) as i64,
@@ -94,13 +94,13 @@ fn energy(rng: &mut SplitMix64) -> i64 {
 }
 
 /// A price on a coarse grid.
-fn price(rng: &mut SplitMix64, steps: usize) -> Price {
+fn price(rng: &mut Mutator, steps: usize) -> Price {
     let step = rng.below(steps + 1) as i64;
     Price(step * 50_000 + step % 3)
 }
 
 impl MeterPlan {
-    fn random(rng: &mut SplitMix64, id: u32, point: u32, kind: MeterKind) -> Self {
+    fn random(rng: &mut Mutator, id: u32, point: u32, kind: MeterKind) -> Self {
         let steps = 0..INTERVALS;
         let energies: Vec<i64> = steps.clone().map(|_| energy(rng)).collect();
         let mut ways: Vec<Arrival> = steps
@@ -150,7 +150,7 @@ impl MeterPlan {
     }
 }
 
-fn meters(rng: &mut SplitMix64, points: &[(bool, bool, Price, Option<Price>)]) -> Vec<MeterPlan> {
+fn meters(rng: &mut Mutator, points: &[(bool, bool, Price, Option<Price>)]) -> Vec<MeterPlan> {
     let mut meters: Vec<MeterPlan> = Vec::new();
     for (point, (is_connection, ..)) in (1..).zip(points) {
         let mut kinds = if *is_connection {
@@ -172,7 +172,7 @@ fn meters(rng: &mut SplitMix64, points: &[(bool, bool, Price, Option<Price>)]) -
     meters
 }
 
-fn random_order_actions(rng: &mut SplitMix64, points: usize) -> Vec<(u32, OrderAction)> {
+fn random_order_actions(rng: &mut Mutator, points: usize) -> Vec<(u32, OrderAction)> {
     let count = rng.below(24);
     let each = (0..count).map(|_| {
         let tenant = rng.below(points) as u32 + 1;
@@ -199,7 +199,7 @@ fn random_order_actions(rng: &mut SplitMix64, points: usize) -> Vec<(u32, OrderA
 }
 
 impl Day {
-    pub(super) fn random(rng: &mut SplitMix64) -> Self {
+    pub(super) fn random(rng: &mut Mutator) -> Self {
         let one = price(rng, 10);
         let other = price(rng, 10);
         let count = rng.below(5) + 2;

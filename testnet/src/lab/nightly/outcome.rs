@@ -9,6 +9,7 @@ use wattle_formats::derived::Fact;
 use wattle_formats::event::OrderId;
 use wattle_formats::log::Policy;
 use wattle_formats::registration::ParticipantId;
+use wattle_fuzz::mutate::Mutator;
 use wattle_market::auction::Quote;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
@@ -20,8 +21,9 @@ use wattle_testkit::reference::auction;
 use wattle_verify::claim::Status;
 use wattle_verify::verify;
 
+use super::CampaignTotals;
+use crate::harness::export::Files;
 use crate::harness::solo::{LoggedFact, SoloPark};
-use crate::lab::doctor::{Files, SplitMix64};
 
 /// The last hour of July 2026 in Shanghai. All of it can be read before its first settlement is
 /// due, so it can also be settled once on complete readings.
@@ -52,18 +54,8 @@ pub(crate) struct DayOutcome {
     /// What each participant's postings and funds come to.
     moved: Map<ParticipantId, i128>,
     gates: Vec<Gate>,
-    /// Entries of the log.
-    pub entries: u64,
-    /// Settled intervals.
-    pub settled: u64,
-    /// Point-intervals that final settlement adjusted.
-    pub adjusted: u64,
-    /// Gates that traded something.
-    pub traded: u64,
-    /// Point-intervals initially settled on an estimate.
-    pub substituted: u64,
-    /// Call auctions that can be compared with the reference.
-    pub auctions: u64,
+    /// What this day counts toward the campaign.
+    pub totals: CampaignTotals,
 }
 
 /// A call auction without minimums, which the reference does not support.
@@ -192,12 +184,10 @@ impl DayOutcome {
             standing: NetResults::default(),
             moved: Map::new(),
             gates: Vec::new(),
-            entries: recording.leaves().len() as u64,
-            settled: 0,
-            adjusted: 0,
-            traded: 0,
-            substituted: 0,
-            auctions: 0,
+            totals: CampaignTotals {
+                entries: recording.leaves().len() as u64,
+                ..CampaignTotals::default()
+            },
         };
         for told in park.facts() {
             lived.fact(told)?;
@@ -208,7 +198,7 @@ impl DayOutcome {
         lived.standing.balances = balances.collect();
         if !is_continuous {
             lived.gates = gates(&park, with_minimum);
-            lived.auctions = lived.gates.len() as u64;
+            lived.totals.auctions = lived.gates.len() as u64;
         }
         Ok(lived)
     }
@@ -222,13 +212,13 @@ impl DayOutcome {
             } => {
                 return Err(format!("interval {interval} is held: {reason}"));
             }
-            Fact::IntervalSettled { .. } => self.settled += 1,
-            Fact::PointAdjusted { .. } => self.adjusted += 1,
+            Fact::IntervalSettled { .. } => self.totals.settled += 1,
+            Fact::PointAdjusted { .. } => self.totals.adjusted += 1,
             Fact::PointSettled { substituted, .. } => {
-                self.substituted += u64::from(!substituted.is_empty());
+                self.totals.substituted += u64::from(!substituted.is_empty());
             }
-            Fact::IntervalCleared { price, .. } => self.traded += u64::from(price.is_some()),
-            Fact::ContinuousClosed { trades, .. } => self.traded += u64::from(*trades > 0),
+            Fact::IntervalCleared { price, .. } => self.totals.traded += u64::from(price.is_some()),
+            Fact::ContinuousClosed { trades, .. } => self.totals.traded += u64::from(*trades > 0),
             _ => {}
         }
         let amounts: i128 = match &logged.fact {
@@ -254,7 +244,7 @@ impl DayOutcome {
     }
 
     /// Checks everything that holds of any day.
-    pub(super) fn check(&self, rng: &mut SplitMix64) -> Result<(), String> {
+    pub(super) fn check(&self, rng: &mut Mutator) -> Result<(), String> {
         self.verifies()?;
         self.money()?;
         self.certificates()?;
@@ -368,7 +358,7 @@ impl DayOutcome {
         Ok(())
     }
 
-    fn explained(&self, rng: &mut SplitMix64) -> Result<(), String> {
+    fn explained(&self, rng: &mut Mutator) -> Result<(), String> {
         let lines: Vec<_> = self.standing.lines.keys().copied().collect();
         for _ in 0..EXPLAINED.min(lines.len()) {
             let (interval, point) = lines[rng.below(lines.len())];
