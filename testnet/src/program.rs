@@ -10,6 +10,7 @@ use clap::{Parser, Subcommand};
 
 use crate::demo::commands as demo;
 use crate::harness::command::Failure;
+use crate::lab::chaos::ChaosArgs;
 use crate::lab::commands as lab;
 use crate::lab::district;
 
@@ -35,7 +36,7 @@ enum Command {
     /// Measure how many signed events a local cluster commits per second
     Load(lab::LoadArgs),
     /// Inject node, network and disk faults under load, and check consistency
-    Chaos(lab::ChaosArgs),
+    Chaos(ChaosArgs),
     /// Settle a park's days in a single process and print the results
     Replay(demo::ReplayArgs),
     /// Print a year of the bundled park's meter readings as CSV (docs/guides/study.md)

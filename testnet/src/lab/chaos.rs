@@ -12,7 +12,6 @@ mod caller;
 mod disaster;
 mod disk;
 mod fault;
-mod flow;
 pub(crate) mod history;
 mod line;
 mod members;
@@ -23,7 +22,7 @@ mod traffic;
 pub(crate) use cable::enter;
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
@@ -37,6 +36,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::BuildingId;
 
 use crate::harness::audit::{Audit, audit};
+use crate::harness::command::{nodes, this_program};
 use crate::harness::drive::{self, Tally};
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::park::{Park, wait_for};
@@ -46,35 +46,51 @@ use crate::harness::replay::{ParkPrices, replay};
 use crate::harness::script::Script;
 use crate::lab::load::register_clients;
 use crate::lab::random::Random;
+use cable::Cables;
 use caller::Addresses;
 use disk::SmallDisk;
 use fault::{Fault, FaultInjector};
 use history::Write;
+use line::Lines;
 use members::Members;
 use network::Network;
 use traffic::{SPEED, Traffic};
 
 /// A node joins or leaves once per this many faults. The first joins before any fault.
 const FAULTS_PER_CHANGE: usize = 4;
+/// The usual time of one fault and the pause after it.
+const FAULT_DURATION: Duration = Duration::from_secs(4);
 /// The time that the park has to converge after the last fault.
 const HEALED_MAX: Duration = Duration::from_secs(120);
 
-/// The parameters of a fault campaign.
-#[derive(Debug, Clone)]
-pub(crate) struct ChaosSettings {
-    /// The program that runs a node.
-    pub program: PathBuf,
-    /// Nodes: 3, 5 or 7.
-    pub nodes: u64,
-    /// Clients, each a thread with a key.
-    pub clients: usize,
-    /// How long faults are injected.
-    pub duration: Duration,
-    /// The same seed does the same things in the same order.
-    pub seed: u64,
-    /// Whether this program was started by [`enter`], so that each node gets its own network
-    /// namespace. Otherwise all connections are relayed on loopback.
-    pub has_own_network: bool,
+/// How much goes wrong.
+#[derive(Debug, clap::Args)]
+pub(crate) struct ChaosArgs {
+    /// Number of node processes
+    #[arg(long, value_name = "N", default_value_t = 3, value_parser = nodes)]
+    pub(crate) nodes: u64,
+
+    /// Number of closed-loop clients, each with its own key
+    #[arg(long, value_name = "N", default_value_t = 8,
+        value_parser = clap::value_parser!(u16).range(1..=100))]
+    pub(crate) clients: u16,
+
+    /// Test duration in seconds
+    #[arg(long, value_name = "N", default_value_t = 60,
+        value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    pub(crate) seconds: u64,
+
+    /// Inject this many faults, however long they take
+    #[arg(long, value_name = "N", conflicts_with = "seconds",
+        value_parser = clap::value_parser!(u16).range(1..=20_000))]
+    pub(crate) faults: Option<u16>,
+    /// Random seed; the same seed injects the same faults in the same order
+    #[arg(long, value_name = "S", default_value_t = 1)]
+    pub(crate) seed: u64,
+
+    /// Internal: the process is already in its own network namespace
+    #[arg(long, hide = true)]
+    pub(crate) own_network: bool,
 }
 
 /// The results of a fault campaign.
@@ -93,33 +109,40 @@ pub(crate) struct ChaosFigures {
 }
 
 /// Runs a park in `folder` while injecting faults, and checks the result.
-/// With a number of `faults`, the duration only says how much trading to prepare.
 ///
 /// # Errors
 /// If a write was lost, duplicated or out of order, the nodes do not agree afterwards, or the log
 /// does not verify.
 pub(crate) fn run(
     folder: &Path,
-    settings: &ChaosSettings,
-    faults: Option<u16>,
+    args: &ChaosArgs,
     say: &(dyn Fn(&str) + Sync),
 ) -> anyhow::Result<ChaosFigures> {
-    let profile = traffic::profile(settings.duration)?;
+    // With a number of faults, the duration only says how much trading to prepare.
+    let duration = match args.faults {
+        Some(faults) => FAULT_DURATION * u32::from(faults),
+        None => Duration::from_secs(args.seconds),
+    };
+    let profile = traffic::profile(duration)?;
     let prices = ParkPrices::bundled();
     // No two runs have the same history, so each is another park to a verifier.
     let run = std::time::SystemTime::now();
     let keyring = Keyring::of_sample(&run).with_sorted_tenants(profile.participants.len());
     let script = Script::new(&profile, &prices, &keyring);
-    let last = folder.join(format!("node-{}", settings.nodes));
-    let disk = SmallDisk::mount(NodeId(settings.nodes), &last);
+    let last = folder.join(format!("node-{}", args.nodes));
+    let disk = SmallDisk::mount(NodeId(args.nodes), &last);
     if disk.is_none() {
         say("skipped: chaos with a full disk: mounting a file system needs root");
     }
-    if !settings.has_own_network {
+    if !args.own_network {
         say("skipped: chaos in network namespaces: needs root and iproute2; using relays instead");
     }
-    let mut park = Park::stepped(folder, &script, &settings.program, settings.nodes, SPEED)?;
-    let mut network = Network::new(settings.has_own_network)?;
+    let mut park = Park::stepped(folder, &script, &this_program()?, args.nodes, SPEED)?;
+    let mut network: Box<dyn Network> = if args.own_network {
+        Box::new(Cables::new()?)
+    } else {
+        Box::new(Lines::new()?)
+    };
     for node in park.nodes_mut() {
         network.connect(node)?;
     }
@@ -127,7 +150,7 @@ pub(crate) fn run(
     park.start()?;
     drive::register(&park, &script, &keyring, &Tally::default())?;
     let points = profile.points.iter().map(|point| point.point).cycle();
-    let authors = register_clients(&park, &keyring, points.clone().take(settings.clients))?;
+    let authors = register_clients(&park, &keyring, points.clone().take(args.clients.into()))?;
 
     let addresses = Addresses::new(park.urls_from(BuildingId(1)));
     let members = Members::new(&park, network, disk.as_ref(), &addresses, &keyring)?;
@@ -145,7 +168,7 @@ pub(crate) fn run(
         }
         let office =
             scope.spawn(|| office::sign_through_faults(traffic, &keyring.key(&Signer::Regulator)));
-        let went_wrong = inject_faults(&mut world, settings, faults);
+        let went_wrong = inject_faults(&mut world, args);
         // Stop the clients even if fault injection failed.
         let healed = world.heal();
         traffic.over.store(true, Ordering::Relaxed);
@@ -172,7 +195,7 @@ pub(crate) fn run(
         world.members(),
         &writes,
         &keyring,
-        settings.seed,
+        args.seed,
     )?);
     world.members().stop()?;
     Ok(ChaosFigures {
@@ -186,19 +209,15 @@ pub(crate) fn run(
 
 /// Injects random faults one at a time until the campaign is over. Membership changes start
 /// periodically, and overlap with the following faults.
-fn inject_faults(
-    world: &mut FaultInjector<'_>,
-    settings: &ChaosSettings,
-    faults: Option<u16>,
-) -> anyhow::Result<()> {
-    let mut random = Random::new(settings.seed);
-    let mut rotations = Random::new(settings.seed.wrapping_add(1));
-    let mut changes = Random::new(!settings.seed);
+fn inject_faults(world: &mut FaultInjector<'_>, args: &ChaosArgs) -> anyhow::Result<()> {
+    let mut random = Random::new(args.seed);
+    let mut rotations = Random::new(args.seed.wrapping_add(1));
+    let mut changes = Random::new(!args.seed);
     let start = Instant::now();
     for number in 0.. {
-        let is_over = match faults {
+        let is_over = match args.faults {
             Some(faults) => number == usize::from(faults),
-            None => start.elapsed() >= settings.duration,
+            None => start.elapsed() >= Duration::from_secs(args.seconds),
         };
         if is_over {
             break;

@@ -51,36 +51,6 @@ pub(crate) struct LoadArgs {
     pub(crate) json: bool,
 }
 
-/// How much goes wrong.
-#[derive(Debug, ClapArgs)]
-pub(crate) struct ChaosArgs {
-    /// Number of node processes
-    #[arg(long, value_name = "N", default_value_t = 3, value_parser = nodes)]
-    pub(crate) nodes: u64,
-
-    /// Number of closed-loop clients, each with its own key
-    #[arg(long, value_name = "N", default_value_t = 8,
-        value_parser = clap::value_parser!(u16).range(1..=100))]
-    pub(crate) clients: u16,
-
-    /// Test duration in seconds
-    #[arg(long, value_name = "N", default_value_t = 60,
-        value_parser = clap::value_parser!(u64).range(1..=86_400))]
-    pub(crate) seconds: u64,
-
-    /// Inject this many faults, however long they take
-    #[arg(long, value_name = "N", conflicts_with = "seconds",
-        value_parser = clap::value_parser!(u16).range(1..=20_000))]
-    pub(crate) faults: Option<u16>,
-    /// Random seed; the same seed injects the same faults in the same order
-    #[arg(long, value_name = "S", default_value_t = 1)]
-    pub(crate) seed: u64,
-
-    /// Internal: the process is already in its own network namespace
-    #[arg(long, hide = true)]
-    pub(crate) own_network: bool,
-}
-
 /// How many days.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct NightlyArgs {

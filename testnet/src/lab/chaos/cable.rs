@@ -16,8 +16,8 @@ use wattle_formats::registration::NodeId;
 use wattle_node::setup;
 use wattle_ordered::Map;
 
+use super::network::{Flow, Network};
 use crate::harness::park::NodeProcess;
-use crate::lab::chaos::flow::Flow;
 
 /// Each bridge's name and the second octet of its addresses.
 const NODES: (&str, u8) = ("nodes", 1);
@@ -66,10 +66,12 @@ impl Cables {
         run(&["ip", "address", "add", &own, "dev", CLIENTS.0])?;
         Ok(Cables { spaces: Map::new() })
     }
+}
 
+impl Network for Cables {
     /// Makes a node's namespace, plugs its cables in, and writes its addresses and those of its
     /// peers into its configuration.
-    pub(super) fn connect(&mut self, node: &mut NodeProcess) -> anyhow::Result<()> {
+    fn connect(&mut self, node: &mut NodeProcess) -> anyhow::Result<()> {
         let id = node.id();
         let space = node.config().with_extension("net");
         File::create(&space)?;
@@ -102,7 +104,7 @@ impl Cables {
 
     /// Sets the state of a node's link to its peers. A cut link is down at the node's end, which
     /// the node notices. A silent link is detached from the bridge.
-    pub(super) fn set(&self, node: NodeId, flow: Flow) -> anyhow::Result<()> {
+    fn set(&self, node: NodeId, flow: Flow) -> anyhow::Result<()> {
         let space = self.spaces.get(&node).context("a node with cables")?;
         let entry = entry(space)?;
         let switch = NODES.0;
@@ -119,7 +121,7 @@ impl Cables {
     }
 
     /// Takes a node's namespace away, and its cables with it.
-    pub(super) fn remove(&mut self, node: NodeId) {
+    fn remove(&mut self, node: NodeId) {
         if let Some(space) = self.spaces.remove(&node) {
             // If this fails, the namespace is removed when this process exits.
             let _ = run(&["umount", &space.to_string_lossy()]);

@@ -10,9 +10,9 @@ use wattle_formats::registration::NodeId;
 use super::disk::SmallDisk;
 use super::history::Write;
 use super::members::Members;
+use super::network::Flow;
 use crate::harness::drive::STEP_TIMEOUT;
 use crate::harness::park::NodeProcess;
-use crate::lab::chaos::flow::Flow;
 use crate::lab::measure::quantiles;
 use crate::lab::random::Random;
 

@@ -17,8 +17,8 @@ use tokio::task::AbortHandle;
 use wattle_formats::registration::NodeId;
 use wattle_node::setup;
 
+use super::network::{Flow, Network};
 use crate::harness::park::NodeProcess;
-use crate::lab::chaos::flow::Flow;
 
 /// All lines of a park.
 pub(super) struct Lines {
@@ -42,9 +42,11 @@ impl Lines {
         let lines = Vec::new();
         Ok(Lines { lines, runtime })
     }
+}
 
+impl Network for Lines {
     /// Puts a relay between a node and each peer of its configuration, before it starts.
-    pub(super) fn connect(&mut self, node: &NodeProcess) -> anyhow::Result<()> {
+    fn connect(&mut self, node: &mut NodeProcess) -> anyhow::Result<()> {
         let mut config = node.read_config()?;
         for peer in &mut config.peers {
             let target: SocketAddr = peer.address.parse().context("a peer's address")?;
@@ -63,14 +65,15 @@ impl Lines {
     }
 
     /// Sets all lines of a node, dialled from either end.
-    pub(super) fn set(&self, node: NodeId, flow: Flow) {
+    fn set(&self, node: NodeId, flow: Flow) -> anyhow::Result<()> {
         for line in self.lines.iter().filter(|line| line.ends.contains(&node)) {
             line.flow.send_replace(flow);
         }
+        Ok(())
     }
 
     /// Removes the links of a node that has left permanently.
-    pub(super) fn remove(&mut self, node: NodeId) {
+    fn remove(&mut self, node: NodeId) {
         self.lines.retain(|line| {
             let stays = !line.ends.contains(&node);
             if !stays {

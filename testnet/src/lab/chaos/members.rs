@@ -22,16 +22,15 @@ use super::HEALED_MAX;
 use super::caller::{Addresses, Caller};
 use super::disk::SmallDisk;
 use super::fault::Fault;
-use super::network::Network;
+use super::network::{Flow, Network};
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::park::{NodeProcess, Park, client, wait_for};
-use crate::lab::chaos::flow::Flow;
 use crate::lab::random::Random;
 
 /// The members, and what is needed to change them.
 pub(super) struct Members<'a> {
     park: &'a Park,
-    network: Network,
+    network: Box<dyn Network>,
     newcomers: Vec<NodeProcess>,
     /// Current and prospective voters, in the order in which they joined.
     present: Vec<NodeRecord>,
@@ -56,7 +55,7 @@ struct RemovedNode {
 impl<'a> Members<'a> {
     pub(super) fn new(
         park: &'a Park,
-        network: Network,
+        network: Box<dyn Network>,
         disk: Option<&'a SmallDisk>,
         addresses: &'a Addresses,
         keyring: &Keyring,

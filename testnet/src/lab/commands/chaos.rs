@@ -3,15 +3,10 @@
 use std::env;
 use std::ffi::OsString;
 use std::io::{self, Write};
-use std::time::Duration;
 
-use crate::lab::chaos::{self, ChaosSettings, enter};
+use crate::lab::chaos::{self, ChaosArgs, enter};
 
 use crate::harness::command::{Failure, in_park_folder, this_program};
-use crate::lab::commands::ChaosArgs;
-
-/// The usual time of one fault and the pause after it.
-const FAULT_DURATION: Duration = Duration::from_secs(4);
 
 pub(crate) fn run(args: &ChaosArgs) -> Result<(), Failure> {
     if !args.own_network {
@@ -20,25 +15,13 @@ pub(crate) fn run(args: &ChaosArgs) -> Result<(), Failure> {
         again.push("--own-network".into());
         enter(again);
     }
-    let settings = ChaosSettings {
-        program: this_program()?,
-        nodes: args.nodes,
-        clients: usize::from(args.clients),
-        duration: args
-            .faults
-            .map_or(Duration::from_secs(args.seconds), |faults| {
-                FAULT_DURATION * u32::from(faults)
-            }),
-        seed: args.seed,
-        has_own_network: args.own_network,
-    };
     // The checks continue even if the output is closed.
     let say = |line: &str| drop(writeln!(io::stdout(), "{line}"));
     let figures = in_park_folder(|folder| {
         let seed = args.seed;
         let logs = folder.display();
         let hint = format!("seed {seed}; the nodes' logs are in {logs}");
-        chaos::run(folder, &settings, args.faults, &say).map_err(|error| error.context(hint))
+        chaos::run(folder, args, &say).map_err(|error| error.context(hint))
     })?;
     let faults: Vec<String> = figures
         .faults
