@@ -9,7 +9,6 @@ use wattle_market::units::WattHours;
 use crate::harness::drive::{Submitter, Tally, in_parallel};
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::park::Park;
-use crate::harness::profile::MeterKind;
 use crate::harness::profile::ParkProfile;
 use crate::harness::script::{Step, meter_id};
 
@@ -32,10 +31,7 @@ impl RepeatingMeters {
         let net = |quarter: usize| -> i64 {
             let meters = profile.meters.iter().zip(&self.0);
             meters
-                .map(|(meter, day)| match meter.meter {
-                    MeterKind::Load | MeterKind::Charge => day[quarter].0,
-                    MeterKind::Pv | MeterKind::Discharge => -day[quarter].0,
-                })
+                .map(|(meter, day)| -meter.meter.net_wh(day[quarter]))
                 .sum()
         };
         let day = Vec::from_iter((0..DeliveryInterval::PER_DAY as usize).map(net));

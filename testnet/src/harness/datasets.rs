@@ -1,6 +1,5 @@
 //! The bundled data: an extract of SimBench's profiles, and a park that uses them.
 
-use std::fmt;
 use wattle_ordered::Map;
 
 use jiff::civil::Date;
@@ -45,24 +44,10 @@ pub enum BundledError {
         first_day: Date,
         /// The number of days asked for.
         days: u64,
-        /// The days that are available.
-        available: AvailableDays,
+        /// The days that can be settled: each span except its first day, which is used only for
+        /// forecasts.
+        available: String,
     },
-}
-
-/// The days that the bundled data can settle: each span except its first day, which is used only
-/// for forecasts.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct AvailableDays(Vec<(Date, Date)>);
-
-impl fmt::Display for AvailableDays {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (position, (first, last)) in self.0.iter().enumerate() {
-            let separator = if position == 0 { "" } else { " and " };
-            write!(formatter, "{separator}{first} to {last}")?;
-        }
-        Ok(())
-    }
 }
 
 /// The bundled park for `days` days from `first_day` on, with the meters of the day before for the
@@ -85,16 +70,11 @@ pub fn bundled(first_day: Date, days: u64) -> Result<ParkProfile, BundledError> 
         (end <= span.days).then_some((span, first_row_day, row_days))
     });
     let Some((span, first_row_day, row_days)) = wanted else {
-        let available = spans
-            .iter()
-            .map(|span| {
-                (
-                    span.first_day.tomorrow().expect("the extract is of 2016"),
-                    span.last_day(),
-                )
-            })
-            .collect();
-        let available = AvailableDays(available);
+        let settled_days = |span: &simbench::Span| {
+            let first = span.first_day.tomorrow().expect("the extract is of 2016");
+            format!("{first} to {}", span.last_day())
+        };
+        let available = Vec::from_iter(spans.iter().map(settled_days)).join(" and ");
         return Err(BundledError::NotBundled {
             first_day,
             days,
@@ -187,16 +167,13 @@ fn meters_of(
     };
     let load = series(tenant.load.column, tenant.load.rated_kilowatts);
     let pv = tenant.pv.map(|pv| series(pv.column, pv.rated_kilowatts));
-    let interval = |row: usize| {
-        DeliveryInterval(first.0 + u64::try_from(row).expect("a span has a few thousand rows"))
-    };
     let dispatched = tenant.battery.map(|battery| {
         let mut dispatch = Dispatch::new(battery);
         load.iter()
             .enumerate()
             .map(|(row, load)| {
                 let generation = pv.as_ref().map_or(WattHours(0), |pv| pv[row]);
-                dispatch.step(interval(row), generation, *load)
+                dispatch.step(first.plus(row as u64), generation, *load)
             })
             .collect::<Vec<_>>()
     });

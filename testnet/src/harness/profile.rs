@@ -6,6 +6,7 @@
 use std::fmt;
 use wattle_ordered::Map;
 
+use wattle_formats::registration::MeterKind as Register;
 use wattle_market::exposure::energy_per_interval;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::point::{BuildingId, PointId};
@@ -40,6 +41,24 @@ impl MeterKind {
             Self::Pv => "pv",
             Self::Charge => "charge",
             Self::Discharge => "discharge",
+        }
+    }
+
+    /// The kind under which the ledger registers such a meter.
+    pub(crate) fn register(self) -> Register {
+        match self {
+            Self::Load => Register::Load,
+            Self::Pv => Register::Generation,
+            Self::Charge => Register::Charge,
+            Self::Discharge => Register::Discharge,
+        }
+    }
+
+    /// What such a meter's energy adds to its point's net energy, in watt-hours.
+    pub(crate) fn net_wh(self, energy: WattHours) -> i64 {
+        match self {
+            Self::Pv | Self::Discharge => energy.0,
+            Self::Load | Self::Charge => -energy.0,
         }
     }
 }
@@ -201,11 +220,7 @@ impl ParkProfile {
     pub fn net_energy(&self, point: PointId, interval: DeliveryInterval) -> Option<WattHours> {
         let mut net = None;
         for meter in self.meters_of(point) {
-            let energy = meter.energy.get(&interval)?.0;
-            let signed = match meter.meter {
-                MeterKind::Pv | MeterKind::Discharge => energy,
-                MeterKind::Load | MeterKind::Charge => -energy,
-            };
+            let signed = meter.meter.net_wh(*meter.energy.get(&interval)?);
             net = Some(net.unwrap_or(0) + signed);
         }
         net.map(WattHours)

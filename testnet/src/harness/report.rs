@@ -16,19 +16,9 @@ use wattle_market::units::{Money, Price, WattHours};
 pub(crate) mod render;
 
 /// Grid electricity's emission factor for companies in Shanghai's emission trading.
-pub(crate) const CARBON_FACTOR: CarbonFactor = CarbonFactor {
-    grams_per_kwh: 420,
-    name: "Shanghai ETS electricity factor, 2022 notice 沪环气〔2022〕34号",
-};
-
-/// A grid emission factor and its source.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-pub struct CarbonFactor {
-    /// Grams of CO₂ per kWh.
-    pub grams_per_kwh: i64,
-    /// Name, source and year.
-    pub name: &'static str,
-}
+const CARBON_GRAMS_PER_KWH: i128 = 420;
+/// That factor's name, source and year.
+const CARBON_FACTOR_NAME: &str = "Shanghai ETS electricity factor, 2022 notice 沪环气〔2022〕34号";
 
 /// What one point did and paid. Energies are sums of rules.md's quantities; all are zero or
 /// more.
@@ -293,10 +283,10 @@ impl Report {
     }
 
     /// Grams of CO₂ that [`Report::green_used`] would have caused from the grid, by
-    /// `CARBON_FACTOR`.
+    /// `CARBON_GRAMS_PER_KWH`.
     #[must_use]
     pub fn carbon_avoided_grams(&self) -> i128 {
-        i128::from(self.green_used().0) * i128::from(CARBON_FACTOR.grams_per_kwh) / 1_000
+        i128::from(self.green_used().0) * CARBON_GRAMS_PER_KWH / 1_000
     }
 
     /// Checks what must hold of the sums, whoever settled: rules.md, section 8,

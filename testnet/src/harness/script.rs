@@ -22,8 +22,7 @@ use wattle_formats::genesis::{Genesis, GenesisBody, GenesisError};
 use wattle_formats::limits::{EVENTS_PER_KEY_AND_HOUR_MAX, TREASURY_AMOUNT_MAX};
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::registration::{
-    Meter, MeterId, MeterKind as Register, Metering, NodeId, Participant, ParticipantId, Point,
-    Role,
+    Meter, MeterId, Metering, NodeId, Participant, ParticipantId, Point, Role,
 };
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::point::BuildingId;
@@ -329,7 +328,7 @@ impl<'a> Script<'a> {
         Meter {
             id: meter_id(place),
             point: meter.point,
-            kind: register(meter.meter),
+            kind: meter.meter.register(),
             key: self.keyring.key(&Signer::Meter(place)).public(),
             from: self.profile.first_interval,
             register: WattHours::ZERO,
@@ -354,15 +353,6 @@ pub(crate) fn participant_id(place: usize) -> ParticipantId {
 #[must_use]
 pub(crate) fn meter_id(place: usize) -> MeterId {
     MeterId(u32::try_from(place + 1).expect("a profile has at most a few hundred meters"))
-}
-
-fn register(meter: MeterKind) -> Register {
-    match meter {
-        MeterKind::Load => Register::Load,
-        MeterKind::Pv => Register::Generation,
-        MeterKind::Charge => Register::Charge,
-        MeterKind::Discharge => Register::Discharge,
-    }
 }
 
 /// The cumulative register at the end of each interval that has a value.

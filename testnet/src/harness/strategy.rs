@@ -44,14 +44,8 @@ pub struct TenantOutlook {
     pub yesterday_net: Option<WattHours>,
     /// The battery's discharge in that quarter hour; 0 without a battery.
     pub yesterday_discharge: WattHours,
-    /// The retail price in this interval.
-    pub retail: Price,
-    /// The feed-in price for own generation.
-    pub feed_in: Price,
-    /// What the grid pays for anything else.
-    pub export: Price,
-    /// The wheeling charge that the receiver of park energy pays.
-    pub wheeling: Price,
+    /// The prices of this interval.
+    pub prices: PublicPrices,
 }
 
 /// The prices that every tenant knows in advance for one interval.
@@ -63,7 +57,7 @@ pub struct PublicPrices {
     pub feed_in: Price,
     /// Export price of anything else.
     pub export: Price,
-    /// The wheeling charge.
+    /// The wheeling charge that the receiver of park energy pays.
     pub wheeling: Price,
 }
 
@@ -90,10 +84,7 @@ impl TenantOutlook {
             yesterday_net: yesterday
                 .and_then(|yesterday| profile.net_energy(point.point, yesterday)),
             yesterday_discharge: discharge.unwrap_or(WattHours(0)),
-            retail: prices.retail,
-            feed_in: prices.feed_in,
-            export: prices.export,
-            wheeling: prices.wheeling,
+            prices,
         }
     }
 }
@@ -136,11 +127,11 @@ pub fn order(point: &PointProfile, outlook: &TenantOutlook) -> Option<PlannedOrd
     }
     let from_battery = selling && outlook.yesterday_discharge.0 > 0;
     let floor = if from_battery {
-        outlook.export.0
+        outlook.prices.export.0
     } else {
-        outlook.feed_in.0
+        outlook.prices.feed_in.0
     };
-    let ceiling = outlook.retail.0 - outlook.wheeling.0;
+    let ceiling = outlook.prices.retail.0 - outlook.prices.wheeling.0;
     if ceiling <= floor {
         return None;
     }
@@ -187,10 +178,12 @@ mod tests {
         let outlook = TenantOutlook {
             yesterday_net: net.map(WattHours),
             yesterday_discharge: WattHours(discharge),
-            retail: Price(retail),
-            feed_in: Price(400_000),
-            export: Price(300_000),
-            wheeling: Price(50_000),
+            prices: PublicPrices {
+                retail: Price(retail),
+                feed_in: Price(400_000),
+                export: Price(300_000),
+                wheeling: Price(50_000),
+            },
         };
         let got = order(&tenant(), &outlook);
         let got = got.map(|order| (order.side, order.quantity.0, order.limit.0));

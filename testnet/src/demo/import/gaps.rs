@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 
-use wattle_formats::registration::MeterKind as Register;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
@@ -17,14 +16,12 @@ pub(crate) fn filled(
     readings: &[(DeliveryInterval, i64)],
     range: Range<DeliveryInterval>,
 ) -> Map<DeliveryInterval, WattHours> {
-    let register = match kind {
-        MeterKind::Load => Register::Load,
-        MeterKind::Pv => Register::Generation,
-        MeterKind::Charge => Register::Charge,
-        MeterKind::Discharge => Register::Discharge,
-    };
     let intervals = (range.start.0..).map(DeliveryInterval);
     intervals
-        .zip(wattle_files::with_estimates(register, readings, range))
+        .zip(wattle_files::with_estimates(
+            kind.register(),
+            readings,
+            range,
+        ))
         .collect()
 }

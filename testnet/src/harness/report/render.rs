@@ -6,7 +6,7 @@ use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::shown;
 use wattle_words::table::Table;
 
-use super::{CARBON_FACTOR, PointFigures, Report, TradeFigures};
+use super::{CARBON_FACTOR_NAME, CARBON_GRAMS_PER_KWH, PointFigures, Report, TradeFigures};
 use crate::harness::profile::{ParkProfile, park_time};
 use crate::table::{decimal, kilowatt_hours, per_cent, ruled_table};
 
@@ -112,8 +112,8 @@ impl Report {
         format!(
             "{} kg CO2 at {} kg/kWh ({})",
             decimal(self.carbon_avoided_grams(), 1_000, 1),
-            decimal(i128::from(CARBON_FACTOR.grams_per_kwh), 1_000, 2),
-            CARBON_FACTOR.name
+            decimal(CARBON_GRAMS_PER_KWH, 1_000, 2),
+            CARBON_FACTOR_NAME
         )
     }
 

@@ -17,8 +17,8 @@ use crate::harness::command::this_program;
 use crate::harness::drive::STEP_TIMEOUT;
 use crate::harness::keyring::Keyring;
 use crate::harness::park::{NodeProcess, Park, wait_for};
+use crate::harness::profile::ParkProfile;
 use crate::harness::profile::park_time;
-use crate::harness::profile::{MeterKind, ParkProfile};
 
 const METERS_FILE: &str = "meters.json";
 /// At 14:00, the hour after noon is settled.
@@ -142,11 +142,8 @@ fn traders(profile: &ParkProfile) -> Option<[String; 2]> {
         .filter(|it| has_one_point(&it.participant));
     let surpluses = points.map(|point| {
         let flows = profile.meters_of(point.point).iter().map(|meter| {
-            let energy = meter.energy.get(&noon).map_or(0, |it| it.0);
-            match meter.meter {
-                MeterKind::Pv | MeterKind::Discharge => energy,
-                MeterKind::Load | MeterKind::Charge => -energy,
-            }
+            let energy = meter.energy.get(&noon).copied().unwrap_or_default();
+            meter.meter.net_wh(energy)
         });
         (flows.sum::<i64>(), &point.participant)
     });
