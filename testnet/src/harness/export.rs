@@ -10,7 +10,6 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, parse_bundle};
 use wattle_formats::log::{Checkpoint, Note};
 use wattle_ordered::Map;
-use wattle_state::ledger::begins_batch;
 
 /// A folder with `checkpoint` and `tile/`, opened for reading.
 #[derive(Debug)]
@@ -53,30 +52,21 @@ impl Export {
         &self.genesis
     }
 
-    /// Calls `take` with each batch's leaves in order, skipping the genesis.
+    /// Calls `take` with each entry in order.
     ///
     /// # Errors
     /// If a bundle cannot be read, or `take` fails.
-    pub(crate) fn batches(
+    pub(crate) fn entries(
         &self,
-        take: &mut dyn FnMut(&[Vec<u8>]) -> anyhow::Result<()>,
+        mut take: impl FnMut(Entry) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         let size = self.checkpoint.size();
-        let mut batch: Vec<Vec<u8>> = Vec::new();
         for index in 0..size.div_ceil(u64::from(TILE_WIDTH)) {
-            let skipped = usize::from(index == 0);
-            for leaf in bundle(&self.folder, size, index)?.into_iter().skip(skipped) {
-                if begins_batch(&leaf) && !batch.is_empty() {
-                    take(&batch)?;
-                    batch.clear();
-                }
-                batch.push(leaf);
+            for leaf in bundle(&self.folder, size, index)? {
+                take(Entry::decode(&leaf)?)?;
             }
         }
-        if batch.is_empty() {
-            bail!("the log has no batch");
-        }
-        take(&batch)
+        Ok(())
     }
 }
 

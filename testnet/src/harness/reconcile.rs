@@ -124,11 +124,9 @@ impl<'a> Reconciliation<'a> {
 /// The first [`Mismatch`], or the reason why the export cannot be read.
 pub fn energy(profile: &ParkProfile, export: &Path) -> anyhow::Result<()> {
     let mut reconciliation = Reconciliation::new(profile);
-    Export::open(export)?.batches(&mut |leaves| {
-        for leaf in leaves {
-            if let Entry::Derived { fact, .. } = Entry::decode(leaf)? {
-                reconciliation.check(&fact)?;
-            }
+    Export::open(export)?.entries(|entry| {
+        if let Entry::Derived { fact, .. } = entry {
+            reconciliation.check(&fact)?;
         }
         Ok(())
     })?;

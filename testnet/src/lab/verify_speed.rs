@@ -148,10 +148,8 @@ fn timed<T>(work: impl FnOnce() -> T) -> (T, Times) {
 /// Every author's and leader's signature of an export that was verified.
 fn collect(export: &Export) -> anyhow::Result<Vec<SignedMessage>> {
     let mut signatures = Vec::new();
-    export.batches(&mut |leaves| {
-        for leaf in leaves {
-            signatures.extend(signed(&Entry::decode(leaf)?, export.genesis())?);
-        }
+    export.entries(|entry| {
+        signatures.extend(signed(&entry, export.genesis())?);
         Ok(())
     })?;
     Ok(signatures)
