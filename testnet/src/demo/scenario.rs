@@ -19,6 +19,7 @@ mod tokens;
 
 use std::fmt;
 
+use thiserror::Error;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_verify::claim::Status;
 
@@ -39,7 +40,8 @@ pub struct ScenarioCounts {
 }
 
 /// Where and why a scenario did not pass.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[error("{line}: {}: {wrong}", statement.trim())]
 pub struct ScenarioFailure {
     /// The line number, from 1. It is the last statement's if the final verification failed.
     pub line: usize,
@@ -50,11 +52,13 @@ pub struct ScenarioFailure {
 }
 
 /// What is wrong with a statement.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum StatementError {
     /// The statement is invalid.
+    #[error("cannot be read: {0}")]
     Unreadable(String),
     /// The result differs from the expected one.
+    #[error("expected {expected}, found {found}")]
     Unexpected {
         /// What the scenario says.
         expected: String,
@@ -68,20 +72,6 @@ impl From<String> for StatementError {
         Self::Unreadable(reason)
     }
 }
-
-impl fmt::Display for ScenarioFailure {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{}: {}: ", self.line, self.statement.trim())?;
-        match &self.wrong {
-            StatementError::Unreadable(reason) => write!(formatter, "cannot be read: {reason}"),
-            StatementError::Unexpected { expected, found } => {
-                write!(formatter, "expected {expected}, found {found}")
-            }
-        }
-    }
-}
-
-impl std::error::Error for ScenarioFailure {}
 
 /// Compares an expected value with the actual one.
 fn compare<T: PartialEq + fmt::Display>(expected: T, found: T) -> Result<(), StatementError> {

@@ -20,6 +20,7 @@ use anyhow::anyhow;
 use indicatif::ProgressBar;
 
 use crate::harness::command::{Failure, check_out, client_directory, this_program, usage};
+use crate::harness::drive::in_parallel;
 use crate::harness::export::copy_tree;
 use crate::lab::measure::bytes_in;
 use costs::Costs;
@@ -106,16 +107,10 @@ fn build(settings: &Settings, calendar: &Calendar) -> anyhow::Result<Vec<Park>> 
         .div_ceil(thread::available_parallelism()?.get());
     let record =
         |number: &u16| Park::record(*number, settings, calendar).inspect(|_| progress.inc(1));
-    let parks = thread::scope(|scope| {
-        let workers: Vec<_> = numbers
-            .chunks(share)
-            .map(|numbers| scope.spawn(|| numbers.iter().map(record).collect::<Vec<_>>()))
-            .collect();
-        workers
-            .into_iter()
-            .flat_map(|worker| worker.join().expect("recording does not panic"))
-            .collect::<anyhow::Result<Vec<Park>>>()
-    })?;
+    let shares = in_parallel(numbers.chunks(share), |numbers| {
+        Vec::from_iter(numbers.iter().map(record))
+    });
+    let parks: Vec<Park> = shares.into_iter().flatten().collect::<Result<_, _>>()?;
     progress.finish_and_clear();
     write_roster(
         &settings.out.join("roster.toml"),

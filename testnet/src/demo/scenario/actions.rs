@@ -14,7 +14,7 @@ use wattle_market::settlement::ParkTerms;
 use wattle_market::units::{Money, Price, WattHours};
 
 use super::StatementError;
-use super::names::{Interpreter, ScenarioMeter, ScenarioOrder, ScenarioTenant, TARIFF};
+use super::names::{Interpreter, Keyed, TARIFF};
 use super::tokens::{Tokens, Verdict};
 
 impl Interpreter {
@@ -105,7 +105,7 @@ impl Interpreter {
             };
             self.act(&treasurer, action, verdict)?;
         }
-        self.tenants.insert(name, ScenarioTenant { id, key });
+        self.tenants.insert(name, Keyed { id, key });
         Ok(())
     }
 
@@ -179,7 +179,7 @@ impl Interpreter {
         self.act(&registrar, Action::RegisterMeter(meter), verdict)?;
         if verdict == Verdict::Accepted {
             self.meters_made += 1;
-            self.meters.insert((name, kind), ScenarioMeter { id, key });
+            self.meters.insert((name, kind), Keyed { id, key });
         }
         Ok(())
     }
@@ -298,7 +298,7 @@ impl Interpreter {
             (_, minimum) => Action::PlaceImmediate(vec![with(minimum.unwrap_or_default())]),
         };
         let id = self.act(&key, action, verdict)?;
-        self.orders.insert(name, ScenarioOrder { id, key });
+        self.orders.insert(name, Keyed { id, key });
         Ok(())
     }
 
@@ -415,8 +415,7 @@ impl Interpreter {
         let registrar = self.registrar();
         self.act(&registrar, action, verdict)?;
         if verb == "replace" && verdict == Verdict::Accepted {
-            self.meters
-                .insert((name, kind), ScenarioMeter { id: meter, key });
+            self.meters.insert((name, kind), Keyed { id: meter, key });
         }
         Ok(())
     }

@@ -34,24 +34,10 @@ struct Settings {
     retail: Price,
 }
 
-/// A registered meter.
+/// A tenant, a meter or an order, with the key that signs for it.
 #[derive(Clone)]
-pub(super) struct ScenarioMeter {
-    pub(super) id: MeterId,
-    pub(super) key: SigningKey,
-}
-
-/// A tenant.
-#[derive(Clone)]
-pub(super) struct ScenarioTenant {
-    pub(super) id: ParticipantId,
-    pub(super) key: SigningKey,
-}
-
-/// An order, and whose key placed it.
-#[derive(Clone)]
-pub(super) struct ScenarioOrder {
-    pub(super) id: OrderId,
+pub(super) struct Keyed<Id> {
+    pub(super) id: Id,
     pub(super) key: SigningKey,
 }
 
@@ -62,14 +48,14 @@ pub(super) struct Interpreter {
     park: Option<SoloPark>,
     /// The current interval, which statements use by default.
     pub(super) interval: DeliveryInterval,
-    pub(super) tenants: Map<String, ScenarioTenant>,
+    pub(super) tenants: Map<String, Keyed<ParticipantId>>,
     /// Points with the names of their tenants.
     pub(super) points: Map<String, (PointId, String)>,
-    pub(super) meters: Map<(String, MeterKind), ScenarioMeter>,
+    pub(super) meters: Map<(String, MeterKind), Keyed<MeterId>>,
     /// The number of meters ever registered.
     pub(super) meters_made: u32,
     pub(super) delegates: Map<String, SigningKey>,
-    pub(super) orders: Map<String, ScenarioOrder>,
+    pub(super) orders: Map<String, Keyed<OrderId>>,
     /// Outcomes and figures that were compared.
     pub(super) checks: usize,
 }
@@ -165,24 +151,24 @@ impl Interpreter {
         Ok(SoloPark::found(self.keyring.clone(), &genesis, now))
     }
 
-    pub(super) fn tenant(&self, name: &str) -> Result<ScenarioTenant, Unreadable> {
+    pub(super) fn tenant(&self, name: &str) -> Result<Keyed<ParticipantId>, Unreadable> {
         let known = self.tenants.get(name).cloned();
         known.ok_or_else(|| format!("unknown tenant {name:?}"))
     }
 
     /// A point and its tenant.
-    pub(super) fn point(&self, name: &str) -> Result<(PointId, ScenarioTenant), Unreadable> {
+    pub(super) fn point(&self, name: &str) -> Result<(PointId, Keyed<ParticipantId>), Unreadable> {
         let known = self.points.get(name);
         let (point, owner) = known.ok_or_else(|| format!("unknown point {name:?}"))?;
         Ok((*point, self.tenant(owner)?))
     }
 
-    pub(super) fn meter(&self, point: &str, kind: MeterKind) -> Result<ScenarioMeter, Unreadable> {
+    pub(super) fn meter(&self, point: &str, kind: MeterKind) -> Result<Keyed<MeterId>, Unreadable> {
         let known = self.meters.get(&(point.to_owned(), kind)).cloned();
         known.ok_or_else(|| format!("the point {point:?} has no such meter"))
     }
 
-    pub(super) fn order(&self, name: &str) -> Result<ScenarioOrder, Unreadable> {
+    pub(super) fn order(&self, name: &str) -> Result<Keyed<OrderId>, Unreadable> {
         let known = self.orders.get(name).cloned();
         known.ok_or_else(|| format!("unknown order {name:?}"))
     }
@@ -196,7 +182,7 @@ impl Interpreter {
     }
 
     /// Reads the name of a point and a kind of meter.
-    pub(super) fn next_meter(&self, tokens: &mut Tokens) -> Result<ScenarioMeter, Unreadable> {
+    pub(super) fn next_meter(&self, tokens: &mut Tokens) -> Result<Keyed<MeterId>, Unreadable> {
         self.meter(&tokens.word("the point")?, tokens.kind()?)
     }
 

@@ -121,11 +121,7 @@ impl Tokens {
     /// `12.5kWh` or `12500Wh`, of either sign.
     pub(super) fn energy(&mut self, what: &str) -> Result<WattHours, Unreadable> {
         let word = self.word(what)?;
-        let read = match (word.strip_suffix("kWh"), word.strip_suffix("Wh")) {
-            (Some(number), _) => decimal(number, 3),
-            (None, Some(number)) => decimal(number, 0),
-            (None, None) => None,
-        };
+        let read = with_unit(&word, "Wh");
         let wrong =
             || format!("invalid energy {word:?} for {what}: expected a value such as 12.5kWh");
         read.map(WattHours).ok_or_else(wrong)
@@ -134,11 +130,7 @@ impl Tokens {
     /// `100kW` or `250W`.
     pub(super) fn power(&mut self, what: &str) -> Result<u32, Unreadable> {
         let word = self.word(what)?;
-        let read = match (word.strip_suffix("kW"), word.strip_suffix("W")) {
-            (Some(number), _) => decimal(number, 3),
-            (None, Some(number)) => decimal(number, 0),
-            (None, None) => None,
-        };
+        let read = with_unit(&word, "W");
         let wrong = || format!("invalid power {word:?} for {what}: expected a value such as 100kW");
         read.and_then(|watts| u32::try_from(watts).ok())
             .ok_or_else(wrong)
@@ -247,6 +239,15 @@ fn date(interval: DeliveryInterval) -> Option<Date> {
     let start = i64::try_from(interval.start().0).ok()?;
     let start = jiff::Timestamp::from_millisecond(start).ok()?;
     Some(offset().to_datetime(start).date())
+}
+
+/// Parses a number that ends with `unit`, or with `k` and `unit` for thousands.
+fn with_unit(word: &str, unit: &str) -> Option<i64> {
+    let number = word.strip_suffix(unit)?;
+    match number.strip_suffix('k') {
+        Some(thousands) => decimal(thousands, 3),
+        None => decimal(number, 0),
+    }
 }
 
 /// Parses a decimal as an integer scaled by `10^decimals`. `None` if it has more decimal places.

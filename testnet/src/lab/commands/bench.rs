@@ -57,7 +57,9 @@ struct VerifyArgs {
     policy: PathBuf,
 
     #[command(flatten)]
-    timing: Timing,
+    output: Output,
+    #[command(flatten)]
+    passes: PassesArgs,
 }
 
 #[derive(Debug, ClapArgs)]
@@ -119,14 +121,6 @@ impl PassesArgs {
     fn count(&self) -> usize {
         usize::from(self.passes)
     }
-}
-
-#[derive(Debug, ClapArgs)]
-struct Timing {
-    #[command(flatten)]
-    output: Output,
-    #[command(flatten)]
-    passes: PassesArgs,
 }
 
 #[derive(Debug, ClapArgs)]
@@ -259,7 +253,7 @@ fn print_other(
 }
 
 fn verify(args: &VerifyArgs) -> Result<(), Failure> {
-    let figures = measure(&args.export, &args.policy, args.timing.passes.count())?;
+    let figures = measure(&args.export, &args.policy, args.passes.count())?;
     let share = |per_mille: u64| format!("{}.{:03}", per_mille / 1_000, per_mille % 1_000);
     let text = format!(
         "{} entries with {} signatures verified in {} us: {} entries per second, peak {} \
@@ -275,7 +269,7 @@ fn verify(args: &VerifyArgs) -> Result<(), Failure> {
         share(figures.ratio_wall_per_mille),
         figures.passes,
     );
-    args.timing.output.print(&figures, &text)
+    args.output.print(&figures, &text)
 }
 
 fn print_json(figures: &impl Serialize) -> Result<(), Failure> {

@@ -34,9 +34,7 @@ impl Part {
         let other = [STATE, START].map(|path| other.0[path].clone());
         Ok(Self { files, from, other })
     }
-}
 
-impl Part {
     /// The state at an earlier seal.
     pub(super) fn other_state(&self) -> &[u8] {
         &self.other[0]
