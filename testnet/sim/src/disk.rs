@@ -16,7 +16,7 @@ impl Disk {
     /// Performs a write; a planted mistake makes it incomplete.
     pub(crate) fn persist(&mut self, mut write: WriteBatch, bug: Option<InjectedBug>) {
         for held_back in std::mem::take(&mut self.held_back) {
-            self.store(held_back);
+            self.durable.store(held_back);
         }
         match bug {
             Some(InjectedBug::EntriesNotSynced) if !write.entries.is_empty() => {
@@ -28,10 +28,6 @@ impl Disk {
             Some(InjectedBug::PromiseNotStored) => write.pending_added.clear(),
             _ => {}
         }
-        self.store(write);
-    }
-
-    fn store(&mut self, write: WriteBatch) {
         self.durable.store(write);
     }
 

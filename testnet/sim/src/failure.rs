@@ -19,6 +19,13 @@ pub enum Failure {
     },
 }
 
+impl Failure {
+    /// The safety violation that a checker saw.
+    pub(crate) fn correctness(checker: &'static str, what: String) -> Failure {
+        Failure::Correctness { checker, what }
+    }
+}
+
 impl fmt::Display for Failure {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -60,14 +60,14 @@ impl Network {
         to: NodeId,
         bytes: Vec<u8>,
     ) -> DeliveryOutcome {
+        let delayed = |delay_ms| Envelope {
+            delay_ms,
+            from,
+            to,
+            bytes: bytes.clone(),
+        };
         if self.is_healed {
-            let delay_ms = self.stream.between(1, HEALED_DELAY_MOST_MS);
-            let letters = vec![Envelope {
-                delay_ms,
-                from,
-                to,
-                bytes,
-            }];
+            let letters = vec![delayed(self.stream.between(1, HEALED_DELAY_MOST_MS))];
             return DeliveryOutcome {
                 letters,
                 is_reported: false,
@@ -87,12 +87,7 @@ impl Network {
             let delay_ms = self
                 .stream
                 .between(options.delay_least_ms, options.delay_most_ms);
-            letters.push(Envelope {
-                delay_ms,
-                from,
-                to,
-                bytes: bytes.clone(),
-            });
+            letters.push(delayed(delay_ms));
         }
         if self.stream.chance(options.strayed) {
             letters.push(self.invalid_copy(from, to, bytes));
@@ -113,25 +108,15 @@ impl Network {
             .copied()
             .filter(|node| *node != from && *node != to)
             .collect();
-        if !others.is_empty() && self.stream.chance(500) {
-            let from = *self.stream.pick(&others);
-            return Envelope {
-                delay_ms,
-                from,
-                to,
-                bytes,
-            };
-        }
-        if self.stream.chance(300) {
-            return Envelope {
-                delay_ms,
-                from: NodeId(99),
-                to,
-                bytes,
-            };
-        }
-        let damage = bytes.len().min(4);
-        bytes[..damage].fill(0xff);
+        let from = if !others.is_empty() && self.stream.chance(500) {
+            *self.stream.pick(&others)
+        } else if self.stream.chance(300) {
+            NodeId(99)
+        } else {
+            let damage = bytes.len().min(4);
+            bytes[..damage].fill(0xff);
+            from
+        };
         Envelope {
             delay_ms,
             from,

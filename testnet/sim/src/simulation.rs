@@ -427,10 +427,7 @@ impl Simulation {
         let mut replica =
             Replica::new(config, durable, self.verifier.clone()).map_err(|error| {
                 let what = format!("node {id} does not start: {error}");
-                Failure::Correctness {
-                    checker: "start",
-                    what,
-                }
+                Failure::correctness("start", what)
             })?;
         self.log.on_start(id, size, root)?;
         self.resume_catch_up(node, &mut replica)?;

@@ -17,10 +17,7 @@ pub(crate) struct Acknowledgements {
 }
 
 fn fail(what: String) -> Result<(), Failure> {
-    Err(Failure::Correctness {
-        checker: "acknowledgements",
-        what,
-    })
+    Err(Failure::correctness("acknowledgements", what))
 }
 
 impl Acknowledgements {

@@ -30,10 +30,7 @@ pub(crate) struct Checkpoints {
 }
 
 fn fail(what: String) -> Result<(), Failure> {
-    Err(Failure::Correctness {
-        checker: "checkpoints",
-        what,
-    })
+    Err(Failure::correctness("checkpoints", what))
 }
 
 impl Checkpoints {

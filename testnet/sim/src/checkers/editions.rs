@@ -57,10 +57,10 @@ impl Editions {
             .find(|peer| self.received.contains(&(node, **peer)))
         {
             None => Ok(()),
-            Some(peer) => Err(Failure::Correctness {
-                checker: "editions",
-                what: format!("node {node} reports node {peer} as too old but knows its edition"),
-            }),
+            Some(peer) => Err(Failure::correctness(
+                "editions",
+                format!("node {node} reports node {peer} as too old but knows its edition"),
+            )),
         }
     }
 }

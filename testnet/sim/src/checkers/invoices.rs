@@ -16,10 +16,7 @@ use wattle_ordered::{Map, Set};
 /// If a settlement or month close is repeated or held, or an invoice is missing, duplicated or
 /// different from what was posted to its participant.
 pub(crate) fn check(leaves: &[Vec<u8>], due: Option<LocalMonth>) -> Result<(), Failure> {
-    let fail = |what| Failure::Correctness {
-        checker: "invoices",
-        what,
-    };
+    let fail = |what| Failure::correctness("invoices", what);
     let mut books = Books::default();
     for (index, leaf) in leaves.iter().enumerate() {
         match Entry::decode(leaf) {

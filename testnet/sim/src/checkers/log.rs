@@ -48,10 +48,7 @@ impl Log {
             return Ok(());
         }
         let what = format!("node {node} starts from {size} leaves with another root");
-        Err(Failure::Correctness {
-            checker: "log",
-            what,
-        })
+        Err(Failure::correctness("log", what))
     }
 
     /// A node appends leaves.
@@ -64,12 +61,7 @@ impl Log {
         first: u64,
         leaves: &[Vec<u8>],
     ) -> Result<(), Failure> {
-        let fail = |what| {
-            Err(Failure::Correctness {
-                checker: "log",
-                what,
-            })
-        };
+        let fail = |what| Err(Failure::correctness("log", what));
         let size = self.sizes.entry(node).or_default();
         if first != *size {
             return fail(format!(

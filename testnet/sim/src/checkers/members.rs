@@ -49,10 +49,10 @@ impl Members {
                     learners,
                 }) => {
                     if let Err(what) = self.step(&change, voters.as_slice(), learners.as_slice()) {
-                        return Err(Failure::Correctness {
-                            checker: "members",
-                            what: format!("leaf {index}: {what}"),
-                        });
+                        return Err(Failure::correctness(
+                            "members",
+                            format!("leaf {index}: {what}"),
+                        ));
                     }
                 }
                 _ => {}

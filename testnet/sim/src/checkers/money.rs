@@ -16,10 +16,7 @@ pub(crate) fn check(ledger: &Ledger) -> Result<(), Failure> {
     let sum: i128 = balances.sum();
     if sum != 0 {
         let what = format!("the accounts sum to {sum} nano-yuan");
-        return Err(Failure::Correctness {
-            checker: "money",
-            what,
-        });
+        return Err(Failure::correctness("money", what));
     }
     Ok(())
 }

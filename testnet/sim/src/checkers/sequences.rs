@@ -10,12 +10,7 @@ use wattle_ordered::Map;
 /// # Errors
 /// If a leaf does not decode or a key's sequence does not go on from the last.
 pub(crate) fn check(leaves: &[Vec<u8>]) -> Result<(), Failure> {
-    let fail = |what| {
-        Err(Failure::Correctness {
-            checker: "sequences",
-            what,
-        })
-    };
+    let fail = |what| Err(Failure::correctness("sequences", what));
     let mut last = Map::new();
     for (index, leaf) in leaves.iter().enumerate() {
         let signed = match Entry::decode(leaf) {

@@ -152,8 +152,5 @@ impl Simulation {
 }
 
 fn wrong_answer(what: String) -> Failure {
-    Failure::Correctness {
-        checker: "answers",
-        what,
-    }
+    Failure::correctness("answers", what)
 }

@@ -37,10 +37,10 @@ impl Simulation {
         let time = replica.map_or(0, |replica| replica.ledger().state().clock().time.0);
         match time.saturating_sub(self.park_time(node).0) {
             ..DAY_MS => Ok(()),
-            ahead_ms => Err(Failure::Correctness {
-                checker: "time",
-                what: format!("ledger time is {ahead_ms} ms ahead"),
-            }),
+            ahead_ms => Err(Failure::correctness(
+                "time",
+                format!("ledger time is {ahead_ms} ms ahead"),
+            )),
         }
     }
 }

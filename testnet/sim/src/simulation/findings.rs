@@ -23,10 +23,10 @@ impl Simulation {
                 Err(problem) => problem,
             },
         };
-        Err(Failure::Correctness {
-            checker: "findings",
-            what: format!("node {id}: {problem}"),
-        })
+        Err(Failure::correctness(
+            "findings",
+            format!("node {id}: {problem}"),
+        ))
     }
 
     fn second_use(&self, leaf: u64, event: SignedEvent) -> Result<(), String> {

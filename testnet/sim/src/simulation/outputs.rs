@@ -88,10 +88,7 @@ impl Simulation {
             Output::Found(finding) => self.on_finding(node, finding),
             Output::Stop { reason } => {
                 let what = format!("node {id} stops: {reason}");
-                Err(Failure::Correctness {
-                    checker: "stop",
-                    what,
-                })
+                Err(Failure::correctness("stop", what))
             }
         }
     }
@@ -164,10 +161,7 @@ impl Simulation {
         };
         if !is_expected {
             let what = format!("node {id}, among honest nodes: {alarm:?}");
-            return Err(Failure::Correctness {
-                checker: "alarms",
-                what,
-            });
+            return Err(Failure::correctness("alarms", what));
         }
         Ok(())
     }
@@ -193,10 +187,7 @@ impl Simulation {
             .filter(|_| self.options.plant.is_none())
         {
             let what = format!("node {}, with intact data: {quarantine:?}", replica.node());
-            return Err(Failure::Correctness {
-                checker: "alarms",
-                what,
-            });
+            return Err(Failure::correctness("alarms", what));
         }
         if replica.role() == Role::Leader {
             self.leaders.observe(replica.term(), replica.node())?;

@@ -142,10 +142,7 @@ impl Simulation {
         let most = self.snapshots.between(1, PIECE_LEAVES_MOST);
         let Some(mut piece) = self.log.piece(id, first, size, most) else {
             let what = format!("node {id} is to send leaves {first} to {size}, which it has not");
-            return Err(Failure::Correctness {
-                checker: "log",
-                what,
-            });
+            return Err(Failure::correctness("log", what));
         };
         if self.options.plant == Some(InjectedBug::PieceChanged) && self.snapshots.chance(300) {
             let byte = piece.leaves[0].last_mut().expect("a leaf is not empty");

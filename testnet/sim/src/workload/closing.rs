@@ -1,6 +1,6 @@
 //! Approval, backdating, notes and solar contracts under the billing rules.
 
-use super::context::{Context, Generator, reference};
+use super::context::{Context, Generator, next_month, reference};
 use crate::park::PARTICIPANTS;
 use wattle_defaults::park::{TARIFF, UTC_OFFSET_MINUTES};
 use wattle_formats::bill::{LineKind, Note, NoteLine};
@@ -79,10 +79,7 @@ fn terms(cx: &mut Context) -> Option<Action> {
         .backdate(&reference())
     } else {
         Action::SetBillingTerms {
-            from: cx
-                .upcoming_interval()
-                .last_of_month(UTC_OFFSET_MINUTES)
-                .next(),
+            from: next_month(cx.upcoming_interval()),
             terms,
         }
     })
@@ -121,10 +118,7 @@ fn lease(cx: &mut Context) -> Option<Action> {
         let from = cx.state.billing.first_unlocked().max(start);
         Action::SetLease { point, from, lease }.backdate(&reference())
     } else {
-        let from = cx
-            .upcoming_interval()
-            .last_of_month(UTC_OFFSET_MINUTES)
-            .next();
+        let from = next_month(cx.upcoming_interval());
         Action::SetLease { point, from, lease }
     })
 }

@@ -2,6 +2,7 @@
 
 use crate::park::PARTICIPANTS;
 use crate::random::Stream;
+use wattle_defaults::park::UTC_OFFSET_MINUTES;
 use wattle_formats::event::Action;
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::{PublicKey, SigningKey};
@@ -82,4 +83,9 @@ impl Context<'_> {
 /// The text of every reason, source and reference.
 pub(super) fn reference() -> String {
     "simulated".to_owned()
+}
+
+/// The first interval of the month after that of `interval`.
+pub(super) fn next_month(interval: DeliveryInterval) -> DeliveryInterval {
+    interval.last_of_month(UTC_OFFSET_MINUTES).next()
 }

@@ -1,7 +1,7 @@
 //! Tariffs, spot prices and monthly charges.
 
-use super::context::{Context, Generator, reference};
-use wattle_defaults::park::{MONTH_TERMS, TARIFF, UTC_OFFSET_MINUTES};
+use super::context::{Context, Generator, next_month, reference};
+use wattle_defaults::park::{MONTH_TERMS, TARIFF};
 use wattle_formats::billing::MonthCloseTerms;
 use wattle_formats::event::Action;
 use wattle_formats::spot::{SPOT_PRICES_MAX, SpotTerms};
@@ -155,13 +155,12 @@ fn spot_prices(cx: &mut Context, first: DeliveryInterval, end: DeliveryInterval)
 fn contract(cx: &mut Context) -> Option<Action> {
     let point = PointId(cx.participant.0);
     let first = cx.state.registry.points().get(&point)?.from;
-    let next_month = cx.now.last_of_month(UTC_OFFSET_MINUTES).next();
     Some(Action::SetContract {
         point,
         from: if first > cx.now.next() {
             first
         } else {
-            next_month
+            next_month(cx.now)
         },
         watts: cx.stream.between(50_000, 400_000) as u32,
     })

@@ -2,7 +2,7 @@
 //!
 //! A step is dated when it is signed. If its gate closes during an outage, it is signed again.
 
-use super::context::{Context, reference};
+use super::context::{Context, next_month, reference};
 use super::pricing;
 use crate::options::{Options, TICK_MS};
 use crate::park::{PARTICIPANTS, Park};
@@ -47,31 +47,19 @@ impl Step {
                 .into_iter()
                 .nth(*index),
         }?;
-        // Billing starts together with month close, or else with the next month.
-        if let Action::ActivateRules {
-            rules: RuleSet::Billing,
-            from,
-        } = &mut action
-            && let Some(invoiced) = cx.state.months.from()
-        {
-            *from = if invoiced > cx.now.next() {
-                invoiced
-            } else {
-                from.last_of_month(UTC_OFFSET_MINUTES).next()
+        if let Action::ActivateRules { rules, from } = &mut action {
+            // Billing starts together with month close, or else with the next month. So do the
+            // lease rules with billing.
+            let prerequisite_from = match rules {
+                RuleSet::Billing => cx.state.months.from(),
+                RuleSet::Leases => cx.state.billing.from(),
+                _ => None,
             };
-        }
-        // So do the lease rules with billing.
-        if let Action::ActivateRules {
-            rules: RuleSet::Leases,
-            from,
-        } = &mut action
-            && let Some(billed) = cx.state.billing.from()
-        {
-            *from = if billed > cx.now.next() {
-                billed
-            } else {
-                from.last_of_month(UTC_OFFSET_MINUTES).next()
-            };
+            match prerequisite_from {
+                Some(start) if start > cx.now.next() => *from = start,
+                Some(_) => *from = next_month(*from),
+                None => {}
+            }
         }
         Some(action)
     }
