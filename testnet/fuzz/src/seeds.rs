@@ -17,7 +17,7 @@ use wattle_formats::log::proof::{LeafHashes, prove_consistency, prove_inclusion,
 use wattle_formats::log::tiles::{TileBuilder, TileKind};
 use wattle_formats::log::tree::leaf_hash;
 use wattle_formats::log::witness::AddCheckpoint;
-use wattle_formats::log::{Checkpoint, Cosignature, Note, TlogProof};
+use wattle_formats::log::{Checkpoint, Note, TlogProof};
 use wattle_formats::nodes::{MemberChange, NodeStanding};
 use wattle_formats::receipt::{Promise, Receipt};
 use wattle_formats::registration::{NodeId, ParticipantId};
@@ -62,19 +62,8 @@ fn tiles(log: &Log) -> TileBuilder {
 
 /// The sealed checkpoint of a log, signed and cosigned.
 fn checkpoint(log: &Log) -> Note {
-    let genesis = genesis();
-    let size = log.leaves.len() as u64;
-    let checkpoint = Checkpoint::new(genesis.origin(), size, tiles(log).root())
-        .expect("a genesis's origin is a name");
-    let mut note = checkpoint.to_note();
-    note.add(checkpoint.sign(&key(42)))
-        .expect("a note takes a signature");
-    let cosignature = Cosignature::sign(&checkpoint.text(), 1_782_000_000, &key(43))
-        .expect("the time fits a cosignature");
-    let line = cosignature.to_note_signature(&genesis.cosigner_name(NodeId(1)), &key(43).public());
-    note.add(line.expect("a cosigner's name is a name"))
-        .expect("a note takes a signature");
-    note
+    let head = (log.leaves.len() as u64, tiles(log).root());
+    crate::park::node().checkpoint(&genesis(), head, 1_782_000_000)
 }
 
 fn proof(log: &Log) -> TlogProof {
