@@ -27,7 +27,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
-use serde::Serialize;
 use wattle_client::api::EventState;
 use wattle_client::export::export;
 use wattle_formats::limits::SEAL_INTERVAL_MS;
@@ -93,22 +92,7 @@ pub(crate) struct ChaosArgs {
     pub(crate) own_network: bool,
 }
 
-/// The results of a fault campaign.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub(crate) struct ChaosFigures {
-    /// Writes with an outcome.
-    pub writes: usize,
-    /// The number of faults of each kind.
-    pub faults: Vec<(String, usize)>,
-    /// The median time from killing a leader to the next acknowledged write, in milliseconds.
-    pub leader_gone_p50_ms: u64,
-    /// The longest.
-    pub leader_gone_max_ms: u64,
-    /// Entries of the log that was verified.
-    pub entries: u64,
-}
-
-/// Runs a park in `folder` while injecting faults, and checks the result.
+/// Runs a park in `folder` while injecting faults, checks the result, and returns a summary.
 ///
 /// # Errors
 /// If a write was lost, duplicated or out of order, the nodes do not agree afterwards, or the log
@@ -117,7 +101,7 @@ pub(crate) fn run(
     folder: &Path,
     args: &ChaosArgs,
     say: &(dyn Fn(&str) + Sync),
-) -> anyhow::Result<ChaosFigures> {
+) -> anyhow::Result<String> {
     // With a number of faults, the duration only says how much trading to prepare.
     let duration = match args.faults {
         Some(faults) => FAULT_DURATION * u32::from(faults),
@@ -188,23 +172,28 @@ pub(crate) fn run(
     let (gone_p50, gone_max) = world.leader_gone(&writes);
     say(&format!("{} writes are linearizable", writes.len()));
 
-    let audit = converge_and_verify(&park, world.members(), &writes, &keyring)?;
+    let audit = converge_and_verify(&park, &world.members, &writes, &keyring)?;
     say(&check_bills(&park, &profile, &prices, &audit)?);
     say(&disaster::run(
         &park,
-        world.members(),
+        &world.members,
         &writes,
         &keyring,
         args.seed,
     )?);
-    world.members().stop()?;
-    Ok(ChaosFigures {
-        writes: writes.len(),
-        faults: world.faults().to_vec(),
-        leader_gone_p50_ms: gone_p50,
-        leader_gone_max_ms: gone_max,
-        entries: audit.entries,
-    })
+    world.members.stop()?;
+
+    let faults = world.faults.iter();
+    let faults = Vec::from_iter(faults.map(|(name, count)| format!("{count} × {name}")));
+    Ok(format!(
+        "{}\n\
+         time to the first write after a leader failure: median {gone_p50} ms, maximum \
+         {gone_max} ms\n\
+         PASS: {} writes in order, none lost, in a log of {} entries that verifies",
+        faults.join(", "),
+        writes.len(),
+        audit.entries
+    ))
 }
 
 /// Injects random faults one at a time until the campaign is over. Membership changes start
@@ -228,7 +217,7 @@ fn inject_faults(world: &mut FaultInjector<'_>, args: &ChaosArgs) -> anyhow::Res
             }
             world.change_members(&mut changes)?;
         }
-        let fault = Fault::draw(&mut random, &world.members().ids());
+        let fault = Fault::draw(&mut random, &world.members.ids());
         world.begin(&fault)?;
         if matches!(fault, Fault::LosesItsVote(_)) {
             continue;

@@ -208,23 +208,11 @@ impl NodeProcess {
         Ok(child.context("the node is not running")?.kill()?)
     }
 
-    /// Suspends the process with SIGSTOP.
-    ///
-    /// # Errors
-    /// If the process cannot be stopped.
-    pub(crate) fn pause(&self) -> anyhow::Result<()> {
-        self.signal(Signal::STOP)
-    }
-
-    /// Resumes a suspended process.
+    /// Sends a signal to the process.
     ///
     /// # Errors
     /// If the node is not running.
-    pub(crate) fn resume(&self) -> anyhow::Result<()> {
-        self.signal(Signal::CONT)
-    }
-
-    fn signal(&self, signal: Signal) -> anyhow::Result<()> {
+    pub(crate) fn signal(&self, signal: Signal) -> anyhow::Result<()> {
         let child = self.child();
         let child = child.as_ref().context("the node is not running")?;
         Ok(child.signal(signal)?)

@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Instant;
 
 use anyhow::Context;
+use rustix::process::Signal;
 use wattle_formats::nodes::NodeStanding;
 use wattle_formats::registration::NodeId;
 
@@ -84,11 +85,13 @@ impl fmt::Display for Fault {
 
 /// Injects faults into a park and records them.
 pub(super) struct FaultInjector<'a> {
-    members: Members<'a>,
+    /// The nodes that belong to the park.
+    pub(super) members: Members<'a>,
     disk: Option<&'a SmallDisk>,
     start: Instant,
     say: &'a (dyn Fn(&str) + Sync),
-    faults: Vec<(String, usize)>,
+    /// The number of faults of each kind.
+    pub(super) faults: Vec<(String, usize)>,
     /// When leaders were killed while the park could tolerate a failure, in microseconds since the
     /// start.
     leaders_gone: Vec<u64>,
@@ -112,11 +115,6 @@ impl<'a> FaultInjector<'a> {
             leaders_gone: Vec::new(),
             away: Vec::new(),
         }
-    }
-
-    /// The nodes that belong to the park.
-    pub(super) fn members(&self) -> &Members<'a> {
-        &self.members
     }
 
     /// Counts and logs a fault.
@@ -157,9 +155,9 @@ impl<'a> FaultInjector<'a> {
                     self.kill(node)?;
                 }
             }
-            Fault::Paused(node) => self.node(*node)?.pause()?,
-            Fault::CutOff(node) => self.members.set_flow(*node, Flow::Cut)?,
-            Fault::Silent(node) => self.members.set_flow(*node, Flow::Silent)?,
+            Fault::Paused(node) => self.node(*node)?.signal(Signal::STOP)?,
+            Fault::CutOff(node) => self.members.network.set(*node, Flow::Cut)?,
+            Fault::Silent(node) => self.members.network.set(*node, Flow::Silent)?,
             Fault::FullDisk => self.disk().context("there is a small disk")?.fill()?,
             Fault::LosesItsVote(node) => {
                 self.members.set_standing(*node, NodeStanding::Learner)?;
@@ -178,9 +176,9 @@ impl<'a> FaultInjector<'a> {
 
     pub(super) fn end(&mut self, fault: &Fault) -> anyhow::Result<()> {
         match fault {
-            Fault::Paused(node) => self.node(*node)?.resume()?,
+            Fault::Paused(node) => self.node(*node)?.signal(Signal::CONT)?,
             Fault::CutOff(node) | Fault::Silent(node) => {
-                self.members.set_flow(*node, Flow::Open)?;
+                self.members.network.set(*node, Flow::Open)?;
             }
             Fault::FullDisk => {
                 if let Some(disk) = self.disk() {
@@ -205,10 +203,10 @@ impl<'a> FaultInjector<'a> {
     /// Ends all remaining faults, and waits until all members vote.
     pub(super) fn heal(&mut self) -> anyhow::Result<()> {
         for id in self.members.ids() {
-            self.members.set_flow(id, Flow::Open)?;
+            self.members.network.set(id, Flow::Open)?;
             let node = self.node(id)?;
             if node.is_started() {
-                node.resume()?;
+                node.signal(Signal::CONT)?;
             }
         }
         self.start_again()?;
@@ -255,10 +253,5 @@ impl<'a> FaultInjector<'a> {
             Some((next - gone) / 1_000)
         });
         quantiles(gaps.collect(), [500, 1_000]).into()
-    }
-
-    /// The number of faults of each kind.
-    pub(super) fn faults(&self) -> &[(String, usize)] {
-        &self.faults
     }
 }

@@ -22,7 +22,7 @@ use super::HEALED_MAX;
 use super::caller::{Addresses, Caller};
 use super::disk::SmallDisk;
 use super::fault::Fault;
-use super::network::{Flow, Network};
+use super::network::Network;
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::park::{NodeProcess, Park, client, wait_for};
 use crate::lab::random::Random;
@@ -30,7 +30,7 @@ use crate::lab::random::Random;
 /// The members, and what is needed to change them.
 pub(super) struct Members<'a> {
     park: &'a Park,
-    network: Box<dyn Network>,
+    pub(super) network: Box<dyn Network>,
     newcomers: Vec<NodeProcess>,
     /// Current and prospective voters, in the order in which they joined.
     present: Vec<NodeRecord>,
@@ -92,11 +92,6 @@ impl<'a> Members<'a> {
     pub(super) fn statuses(&self) -> anyhow::Result<Vec<Status>> {
         let ids = self.ids().into_iter();
         ids.map(|id| self.node(id)?.status()).collect()
-    }
-
-    /// Sets what passes between a node and all others.
-    pub(super) fn set_flow(&self, node: NodeId, flow: Flow) -> anyhow::Result<()> {
-        self.network.set(node, flow)
     }
 
     /// The next change, which keeps the number of voters at the initial number or one above. `None`

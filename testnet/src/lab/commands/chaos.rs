@@ -17,28 +17,11 @@ pub(crate) fn run(args: &ChaosArgs) -> Result<(), Failure> {
     }
     // The checks continue even if the output is closed.
     let say = |line: &str| drop(writeln!(io::stdout(), "{line}"));
-    let figures = in_park_folder(|folder| {
+    let summary = in_park_folder(|folder| {
         let seed = args.seed;
         let logs = folder.display();
         let hint = format!("seed {seed}; the nodes' logs are in {logs}");
         chaos::run(folder, args, &say).map_err(|error| error.context(hint))
     })?;
-    let faults: Vec<String> = figures
-        .faults
-        .iter()
-        .map(|(name, count)| format!("{count} × {name}"))
-        .collect();
-    let mut output = io::stdout().lock();
-    writeln!(output, "{}", faults.join(", "))?;
-    writeln!(
-        output,
-        "time to the first write after a leader failure: median {} ms, maximum {} ms",
-        figures.leader_gone_p50_ms, figures.leader_gone_max_ms
-    )?;
-    writeln!(
-        output,
-        "PASS: {} writes in order, none lost, in a log of {} entries that verifies",
-        figures.writes, figures.entries
-    )?;
-    Ok(())
+    Ok(writeln!(io::stdout(), "{summary}")?)
 }
