@@ -10,7 +10,7 @@ use crate::harness::drive::{Submitter, Tally, in_parallel};
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::park::Park;
 use crate::harness::profile::ParkProfile;
-use crate::harness::script::{Step, meter_id};
+use crate::harness::script::meter_id;
 
 /// Each meter's energy in each interval of a day. The registers are in the ledger.
 #[derive(Serialize, Deserialize)]
@@ -115,12 +115,9 @@ impl Meter<'_> {
             readings.push(self.latest);
         }
         for part in readings.chunks(self.day.len()) {
-            let step = Step {
-                at: park.now(),
-                signer: self.signer.clone(),
-                action: Action::SubmitReadings(part.to_vec()),
-            };
-            self.submitter.submit(step, &Tally::default())?;
+            let action = Action::SubmitReadings(part.to_vec());
+            self.submitter
+                .submit(self.signer.clone(), action, &Tally::default())?;
         }
         Ok(())
     }

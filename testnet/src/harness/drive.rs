@@ -11,6 +11,7 @@ use wattle_ordered::Map;
 use anyhow::{Context, bail};
 use wattle_client::author::Author;
 use wattle_client::client::{Client, Outcome};
+use wattle_formats::event::Action;
 use wattle_market::point::BuildingId;
 
 use crate::harness::keyring::{Keyring, Signer};
@@ -53,11 +54,16 @@ impl<'a> Submitter<'a> {
         })
     }
 
-    pub(crate) fn submit(&mut self, step: Step, tally: &Tally) -> anyhow::Result<()> {
-        let mut author = match self.authors.remove(&step.signer) {
+    pub(crate) fn submit(
+        &mut self,
+        signer: Signer,
+        action: Action,
+        tally: &Tally,
+    ) -> anyhow::Result<()> {
+        let mut author = match self.authors.remove(&signer) {
             Some(author) => author,
             None => wait_for("a key's sequence number", STEP_TIMEOUT, || {
-                let key = self.keyring.key(&step.signer);
+                let key = self.keyring.key(&signer);
                 Ok(Some(Author::fetch(
                     &self.client,
                     self.park.genesis().park(),
@@ -65,8 +71,8 @@ impl<'a> Submitter<'a> {
                 )?))
             })?,
         };
-        let event = author.sign(step.action, self.park.now());
-        self.authors.insert(step.signer, author);
+        let event = author.sign(action, self.park.now());
+        self.authors.insert(signer, author);
         let action = &event.body().action;
         let outcome = wait_for("an outcome", STEP_TIMEOUT, || {
             Ok(match self.client.submit(&event, RESEND_AFTER)? {
@@ -126,7 +132,7 @@ impl<'a> Driver<'a> {
         let sent = in_parallel(busy, |(submitter, steps)| {
             steps
                 .into_iter()
-                .try_for_each(|step| submitter.submit(step, tally))
+                .try_for_each(|step| submitter.submit(step.signer, step.action, tally))
         });
         sent.into_iter().collect()
     }
@@ -145,7 +151,7 @@ pub fn register(
     let mut submitter = Submitter::new(park, keyring, BuildingId(1))?;
     for step in script.setup() {
         park.advance_to(step.at)?;
-        submitter.submit(step, tally)?;
+        submitter.submit(step.signer, step.action, tally)?;
     }
     // A lagging node would report outdated sequence numbers to the signers.
     let size = submitter.client.status()?.tree_size;

@@ -115,16 +115,10 @@ impl Keyring {
         SigningKey::from_seed(&self.derived(&format!("named {name}")))
     }
 
-    /// The seed of one of a node's keys.
-    #[must_use]
-    pub(crate) fn node_seed(&self, node: NodeId, key: NodeKey) -> [u8; 32] {
-        self.derived(&format!("node {node} {key:?}"))
-    }
-
     /// One of a node's keys.
     #[must_use]
     pub(crate) fn node_key(&self, node: NodeId, key: NodeKey) -> SigningKey {
-        SigningKey::from_seed(&self.node_seed(node, key))
+        SigningKey::from_seed(&self.derived(&format!("node {node} {key:?}")))
     }
 
     /// A node that leads and seals alone.

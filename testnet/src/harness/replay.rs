@@ -9,7 +9,7 @@ use wattle_formats::entry::Entry;
 use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::points::Points;
-use wattle_market::settlement::{ParkTerms, PointInput, PointSettlement, Posting, Settlement};
+use wattle_market::settlement::{ParkTerms, PointInput, PointSettlement};
 use wattle_market::tariff::Tariff;
 use wattle_market::units::Price;
 use wattle_ordered::Map;
@@ -172,25 +172,14 @@ impl ReportBuilder {
                 postings,
                 ..
             } => {
-                let posting = |(account, kind, amount)| Posting {
-                    account,
-                    amount,
-                    kind,
-                };
-                // A report uses neither certificate transfers nor park totals.
-                let settlement = Settlement {
-                    pool_price,
-                    pool_volume,
-                    points: std::mem::take(&mut self.lines),
-                    postings: postings.into_iter().map(posting).collect(),
-                    transfers: Vec::new(),
-                    totals: Default::default(),
-                };
                 self.report.add(SettledInterval {
                     interval,
                     forward_price: self.clearing_prices.remove(&interval).flatten(),
                     inputs: &std::mem::take(&mut self.inputs),
-                    settlement: &settlement,
+                    lines: &std::mem::take(&mut self.lines),
+                    postings: &postings,
+                    pool_price,
+                    pool_volume,
                 })?;
             }
             Fact::SettlementHeld { interval, reason }

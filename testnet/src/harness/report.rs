@@ -10,7 +10,7 @@ use thiserror::Error;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
-use wattle_market::settlement::{Account, PointInput, Settlement};
+use wattle_market::settlement::{Account, PointInput, PointSettlement, PostingKind};
 use wattle_market::units::{Money, Price, WattHours};
 
 pub(crate) mod render;
@@ -174,8 +174,14 @@ pub struct SettledInterval<'a> {
     pub forward_price: Option<Price>,
     /// What went into the settlement.
     pub inputs: &'a Points<PointInput>,
-    /// The resulting settlement.
-    pub settlement: &'a Settlement,
+    /// What came out of it for each point.
+    pub lines: &'a Points<PointSettlement>,
+    /// The postings to the park's accounts.
+    pub postings: &'a [(Account, PostingKind, Money)],
+    /// The price in the surplus pool, `None` if nothing traded.
+    pub pool_price: Option<Price>,
+    /// The energy matched in the surplus pool.
+    pub pool_volume: WattHours,
 }
 
 impl Report {
@@ -194,7 +200,7 @@ impl Report {
                 found: interval,
             });
         }
-        if !settled.inputs.keys().eq(settled.settlement.points.keys()) {
+        if !settled.inputs.keys().eq(settled.lines.keys()) {
             return Err(ReportError::OtherPoints { interval });
         }
         self.intervals += 1;
@@ -205,7 +211,7 @@ impl Report {
     fn add_sums(&mut self, settled: SettledInterval<'_>) -> Option<()> {
         let mut forward_volume = WattHours::ZERO;
         for (point, input) in settled.inputs {
-            let found = &settled.settlement.points[point];
+            let found = &settled.lines[point];
             let sums = self.points.entry(*point).or_default();
             let pool = &found.pool;
             let left = &found.unmatched;
@@ -236,20 +242,17 @@ impl Report {
             self.substituted += u64::from(!input.energy.actual);
             add_energy(&mut forward_volume, input.position.sold)?;
         }
-        for posting in &settled.settlement.postings {
-            let account = match posting.account {
+        for (account, _, amount) in settled.postings {
+            let account = match account {
                 Account::Grid => &mut self.grid_account,
                 Account::Network => &mut self.network_account,
                 Account::Balancing => &mut self.balancing_account,
                 Account::Point(_) | Account::Clearing => continue,
             };
-            add_money(account, posting.amount)?;
+            add_money(account, *amount)?;
         }
         self.forward.add(settled.forward_price, forward_volume)?;
-        self.pool.add(
-            settled.settlement.pool_price,
-            settled.settlement.pool_volume,
-        )
+        self.pool.add(settled.pool_price, settled.pool_volume)
     }
 
     /// The sum of one figure over all points.

@@ -59,7 +59,7 @@ struct VerifyArgs {
     #[command(flatten)]
     output: Output,
     #[command(flatten)]
-    passes: PassesArgs,
+    runs: PassesArgs,
 }
 
 #[derive(Debug, ClapArgs)]
@@ -106,7 +106,7 @@ struct MatchArgs {
     with_naive: bool,
 
     #[command(flatten)]
-    passes: PassesArgs,
+    runs: PassesArgs,
 }
 
 #[derive(Debug, ClapArgs)]
@@ -115,12 +115,6 @@ struct PassesArgs {
     #[arg(long, value_name = "N", default_value_t = 5,
         value_parser = clap::value_parser!(u8).range(1..=99))]
     passes: u8,
-}
-
-impl PassesArgs {
-    fn count(&self) -> usize {
-        usize::from(self.passes)
-    }
 }
 
 #[derive(Debug, ClapArgs)]
@@ -187,7 +181,7 @@ fn match_orders(args: &MatchArgs) -> Result<(), Failure> {
     let mut engines = vec![Engine::Book];
     engines.extend(args.with_floor.then_some(Engine::Floor));
     engines.extend(args.with_naive.then_some(Engine::Naive));
-    let measured = engine::compare(&engines, &workload, args.passes.count()).map_err(usage)?;
+    let measured = engine::compare(&engines, &workload, args.runs.passes.into()).map_err(usage)?;
     let (traded, ns) = measured[0];
     let (figures, refusals) = engine::figures(&workload, traded, ns);
     warn(refusals);
@@ -253,7 +247,7 @@ fn print_other(
 }
 
 fn verify(args: &VerifyArgs) -> Result<(), Failure> {
-    let figures = measure(&args.export, &args.policy, args.passes.count())?;
+    let figures = measure(&args.export, &args.policy, args.runs.passes.into())?;
     let share = |per_mille: u64| format!("{}.{:03}", per_mille / 1_000, per_mille % 1_000);
     let text = format!(
         "{} entries with {} signatures verified in {} us: {} entries per second, peak {} \

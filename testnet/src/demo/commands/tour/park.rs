@@ -23,7 +23,7 @@ use crate::harness::keyring::{Keyring, Signer, random_seed};
 use crate::harness::park::{NodeProcess, Park, wait_for};
 use crate::harness::profile::{self, MeterProfile, ParkProfile, first_interval_of};
 use crate::harness::replay::ParkPrices;
-use crate::harness::script::{Script, Step, meter_id};
+use crate::harness::script::{Script, meter_id};
 
 pub(super) const NODES: u64 = 5;
 /// The tenant with the largest solar roof, and the largest consumer.
@@ -115,14 +115,8 @@ impl DemoPark {
 
     /// Signs an action as the registrar.
     fn sign(&self, action: Action) -> anyhow::Result<()> {
-        let step = Step {
-            at: self.park.now(),
-            signer: Signer::Registrar,
-            action,
-        };
-        Submitter::new(&self.park, &self.keyring, BuildingId(1))?
-            .submit(step, &Tally::default())?;
-        Ok(())
+        let mut submitter = Submitter::new(&self.park, &self.keyring, BuildingId(1))?;
+        submitter.submit(Signer::Registrar, action, &Tally::default())
     }
 
     pub(super) fn treasurer(&self) -> anyhow::Result<wattle_client::Client> {
