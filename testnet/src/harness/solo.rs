@@ -10,6 +10,8 @@ use wattle_formats::log::Policy;
 use wattle_formats::registration::{NodeId, ParticipantId};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::settlement::{Account, PostingKind};
+use wattle_market::units::Money;
 use wattle_state::ledger::Ledger;
 use wattle_testkit::Driver;
 use wattle_verify::claim::Report;
@@ -155,5 +157,31 @@ impl SoloPark {
         let policy = Policy::parse(&recording.genesis().policy().to_string());
         let policy = policy.expect("a genesis gives a policy");
         verify(&Files(recording.files()), &policy, &mut |_| {})
+    }
+}
+
+/// The postings of a fact about an interval, and whether they are a final run's.
+pub(crate) fn postings(fact: &Fact) -> Vec<(bool, Account, PostingKind, Money)> {
+    match fact {
+        Fact::PointSettled {
+            point, postings, ..
+        }
+        | Fact::PointAdjusted {
+            point, postings, ..
+        } => {
+            let is_adjusted = matches!(fact, Fact::PointAdjusted { .. });
+            let posting = |(kind, amount): &(PostingKind, Money)| {
+                (is_adjusted, Account::Point(*point), *kind, *amount)
+            };
+            postings.iter().map(posting).collect()
+        }
+        Fact::IntervalSettled { postings, .. } | Fact::IntervalAdjusted { postings, .. } => {
+            let is_adjusted = matches!(fact, Fact::IntervalAdjusted { .. });
+            let posting = |(account, kind, amount): &(Account, PostingKind, Money)| {
+                (is_adjusted, *account, *kind, *amount)
+            };
+            postings.iter().map(posting).collect()
+        }
+        _ => Vec::new(),
     }
 }

@@ -3,13 +3,14 @@
 use wattle_formats::derived::Fact;
 use wattle_formats::registration::MeterKind;
 use wattle_market::point::PointId;
-use wattle_market::settlement::{Account, PointSettlement, PostingKind};
+use wattle_market::settlement::{Account, PointSettlement};
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::journal::AccountId;
 
 use super::names::Interpreter;
 use super::tokens::{Tokens, Unreadable};
 use super::{StatementError, at_price, compare};
+use crate::harness::solo::postings;
 
 /// A point's settlement line, and the meter kinds whose energy was estimated.
 type SettledLine = (PointSettlement, Vec<MeterKind>);
@@ -364,32 +365,6 @@ fn figure(line: &PointSettlement, field: &str) -> Result<WattHours, Unreadable> 
             ));
         }
     })
-}
-
-/// The postings of a fact about an interval, and whether they are a final run's.
-fn postings(fact: &Fact) -> Vec<(bool, Account, PostingKind, Money)> {
-    match fact {
-        Fact::PointSettled {
-            point, postings, ..
-        }
-        | Fact::PointAdjusted {
-            point, postings, ..
-        } => {
-            let is_adjusted = matches!(fact, Fact::PointAdjusted { .. });
-            let posting = |(kind, amount): &(PostingKind, Money)| {
-                (is_adjusted, Account::Point(*point), *kind, *amount)
-            };
-            postings.iter().map(posting).collect()
-        }
-        Fact::IntervalSettled { postings, .. } | Fact::IntervalAdjusted { postings, .. } => {
-            let is_adjusted = matches!(fact, Fact::IntervalAdjusted { .. });
-            let posting = |(account, kind, amount): &(Account, PostingKind, Money)| {
-                (is_adjusted, *account, *kind, *amount)
-            };
-            postings.iter().map(posting).collect()
-        }
-        _ => Vec::new(),
-    }
 }
 
 /// Reads `nothing` or `VOLUME @ PRICE`.

@@ -23,7 +23,7 @@ use wattle_verify::verify;
 
 use super::CampaignTotals;
 use crate::harness::export::Files;
-use crate::harness::solo::{LoggedFact, SoloPark};
+use crate::harness::solo::{LoggedFact, SoloPark, postings};
 
 /// The last hour of July 2026 in Shanghai. All of it can be read before its first settlement is
 /// due, so it can also be settled once on complete readings.
@@ -69,40 +69,28 @@ struct Gate {
 }
 
 impl NetResults {
-    fn post(&mut self, place: PostingKey, amount: i64) {
-        *self.postings.entry(place).or_default() += i128::from(amount);
-    }
-
     fn take(&mut self, fact: &Fact) {
+        if let Some(interval) = fact.place().interval {
+            for (_, account, kind, amount) in postings(fact) {
+                *self.postings.entry((interval, account, kind)).or_default() +=
+                    i128::from(amount.0);
+            }
+        }
+
         match fact {
             Fact::PointSettled {
                 interval,
                 point,
                 line,
-                postings,
                 ..
             }
             | Fact::PointAdjusted {
                 interval,
                 point,
                 line,
-                postings,
                 ..
             } => {
                 self.lines.insert((*interval, *point), **line);
-                for (kind, amount) in postings {
-                    self.post((*interval, Account::Point(*point), *kind), amount.0);
-                }
-            }
-            Fact::IntervalSettled {
-                interval, postings, ..
-            }
-            | Fact::IntervalAdjusted {
-                interval, postings, ..
-            } => {
-                for (account, kind, amount) in postings {
-                    self.post((*interval, *account, *kind), amount.0);
-                }
             }
             Fact::CertificateDelivered {
                 interval,
