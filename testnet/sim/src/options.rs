@@ -119,10 +119,7 @@ impl Options {
     pub fn draw(seed: u64, nodes: Option<u64>, ticks: Option<u64>) -> Options {
         let mut stream = Stream::new(seed, "options");
         let drawn_nodes = *stream.pick(&[1, 3, 3, 3, 3, 5]);
-        let mut some = |per_mille: u64, least: u64, most: u64| {
-            let value = stream.between(least, most);
-            if stream.chance(per_mille) { value } else { 0 }
-        };
+        let mut some = |per_mille, least, most| stream.sometimes(per_mille, least, most);
         let delay_least_ms = some(1_000, 1, 10);
         let drawn = Options {
             seed,
@@ -187,10 +184,7 @@ impl Options {
     /// Uses a separate stream, so that the seed's other options are unaffected.
     fn with_snapshots(self) -> Options {
         let mut stream = Stream::new(self.seed, "snapshots");
-        let mut some = |per_mille: u64, least: u64, most: u64| {
-            let value = stream.between(least, most);
-            if stream.chance(per_mille) { value } else { 0 }
-        };
+        let mut some = |per_mille, least, most| stream.sometimes(per_mille, least, most);
         // Usually so few that a node that was down finds its missing entries compacted.
         let few = some(1_000, 2, 8);
         let many = some(1_000, 10, 60);

@@ -46,6 +46,12 @@ impl Stream {
         self.below(1_000) < per_mille
     }
 
+    /// A number from `least` to `most` with this chance, and otherwise 0. It always draws both.
+    pub(crate) fn sometimes(&mut self, per_mille: u64, least: u64, most: u64) -> u64 {
+        let value = self.between(least, most);
+        if self.chance(per_mille) { value } else { 0 }
+    }
+
     /// One of the items.
     ///
     /// # Panics

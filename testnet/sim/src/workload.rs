@@ -192,11 +192,7 @@ impl Workload {
 
     /// One more event, to see that the park still works: a deposit.
     pub(crate) fn sign_last(&mut self, park_time: Timestamp) -> Hash {
-        let draft = Draft {
-            place: TREASURER,
-            action: self.deposit(),
-            retry: None,
-        };
+        let draft = Draft::once(TREASURER, self.deposit());
         self.sign(draft, park_time)
     }
 

@@ -21,6 +21,17 @@ pub(super) struct Draft {
     pub(super) retry: Option<Step>,
 }
 
+impl Draft {
+    /// An action that is not signed again if the ledger rejects it.
+    pub(super) fn once(place: usize, action: Action) -> Draft {
+        Draft {
+            place,
+            action,
+            retry: None,
+        }
+    }
+}
+
 impl Workload {
     /// Spreads up to `events` random events over the real time until `end_ms`.
     pub(crate) fn pace(&mut self, events: u64, end_ms: u64) {
@@ -74,11 +85,7 @@ impl Workload {
             return None;
         }
         let action = pricing::overdue_spot_results(&mut self.context(state, now))?;
-        Some(Draft {
-            place: PRICING,
-            action,
-            retry: None,
-        })
+        Some(Draft::once(PRICING, action))
     }
 
     /// Likewise signed after faults end.
@@ -87,11 +94,7 @@ impl Workload {
             return None;
         }
         let action = closing::overdue_approval(&mut self.context(state, now))?;
-        Some(Draft {
-            place: TREASURER,
-            action,
-            retry: None,
-        })
+        Some(Draft::once(TREASURER, action))
     }
 
     fn random(&mut self, state: &State, real_ms: u64, now: DeliveryInterval) -> Option<Draft> {
@@ -124,11 +127,7 @@ impl Workload {
             let pauses = self.budget / BURST_EVENTS + 2;
             self.next_burst_ms = real_ms + self.end_ms.saturating_sub(real_ms) / pauses;
         }
-        Some(Draft {
-            place,
-            action,
-            retry: None,
-        })
+        Some(Draft::once(place, action))
     }
 
     fn may_sign(&self, place: usize) -> bool {
