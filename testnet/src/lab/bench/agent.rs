@@ -5,10 +5,10 @@
 
 mod together;
 
-use std::error::Error;
 use std::io::Write;
 use std::time::Instant;
 
+use anyhow::{Context as _, Result};
 use wattle_agent::prelude::*;
 use wattle_market::calendar::{Calendar, CalendarDay, DayKind};
 use wattle_market::tariff::CalendarTariff;
@@ -141,10 +141,10 @@ fn day(day: u64) -> DeliveryInterval {
     FIRST.plus(day * DeliveryInterval::PER_DAY)
 }
 
-fn series(year: &Year, parts: &[(&str, i64)]) -> Result<Series, Box<dyn Error>> {
+fn series(year: &Year, parts: &[(&str, i64)]) -> Result<Series> {
     let mut sum = vec![Some(0); QUARTERS];
     for (name, kilowatts) in parts {
-        let column = year.column(name).ok_or("the year has no such column")?;
+        let column = year.column(name).context("the year has no such column")?;
         for (sum, value) in sum.iter_mut().zip(column) {
             let added = |(sum, value)| sum + value * kilowatts * 250 / ONE_PER_UNIT;
             *sum = sum.zip(value).map(added);
@@ -155,7 +155,7 @@ fn series(year: &Year, parts: &[(&str, i64)]) -> Result<Series, Box<dyn Error>> 
 }
 
 /// The German holidays of 2016, which apply to the measured loads.
-fn days() -> Result<Days, Box<dyn Error>> {
+fn days() -> Result<Days> {
     let holidays = [
         (1, 1),
         (3, 25),
@@ -177,7 +177,7 @@ fn days() -> Result<Days, Box<dyn Error>> {
     Ok(Days::new(HOURS_AHEAD_OF_UTC as i16 * 60, vec![calendar])?)
 }
 
-fn prices(tariff: Tariff, days: &Days, sun: &Series) -> Result<Prices, Box<dyn Error>> {
+fn prices(tariff: Tariff, days: &Days, sun: &Series) -> Result<Prices> {
     let shanghai = &wattle_defaults::park::tariff().prices;
     let noon = [
         (24, 450),
@@ -232,7 +232,7 @@ fn site((kilowatt_hours, kilowatts): (i64, u32)) -> Site {
     })
 }
 
-fn judge_forecasts(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
+fn judge_forecasts(year: &Year, out: &mut dyn Write) -> Result<()> {
     let days = days()?;
     writeln!(
         out,
@@ -269,7 +269,7 @@ fn judge_forecasts(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error
 }
 
 /// How long forecasts and plans take.
-fn time_plans(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
+fn time_plans(year: &Year, out: &mut dyn Write) -> Result<()> {
     const PLANS: u64 = 200;
     let days = days()?;
     let load = series(year, PARK)?;
@@ -318,7 +318,7 @@ fn time_plans(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
 }
 
 /// Table rows with each month's cost, relative to having no battery.
-fn judge_site(year: &Year, case: &Case) -> Result<String, Box<dyn Error>> {
+fn judge_site(year: &Year, case: &Case) -> Result<String> {
     let days = days()?;
     let load = series(year, case.load)?;
     let sun = series(year, case.sun)?;
@@ -383,7 +383,7 @@ fn judge_site(year: &Year, case: &Case) -> Result<String, Box<dyn Error>> {
 }
 
 /// Evaluates the sites in parallel, and prints them in the order of the list.
-fn judge_sites(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
+fn judge_sites(year: &Year, out: &mut dyn Write) -> Result<()> {
     writeln!(
         out,
         "| site | month | no battery, CNY | greedy, % | clock, % | agent, % | foresight, % | \
@@ -416,7 +416,7 @@ pub enum AgentBenchmark {
 ///
 /// # Errors
 /// If the output cannot be written.
-pub fn run(named: &[AgentBenchmark], out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
+pub fn run(named: &[AgentBenchmark], out: &mut dyn Write) -> Result<()> {
     let year = Year::bundled();
     let asked = |what: AgentBenchmark| named.is_empty() || named.contains(&what);
     if asked(AgentBenchmark::Forecasts) {

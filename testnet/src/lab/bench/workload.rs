@@ -141,19 +141,16 @@ impl Workload {
                 .ok()
                 .map(u64::from_le_bytes)
         };
-        let (Some(prefill), Some(operations)) = (number(0), number(8)) else {
-            let bytes = bytes.len();
-            return Err(WorkloadError::Length {
-                bytes,
-                operations: 0,
-            });
+        let wrong_length = |operations| WorkloadError::Length {
+            bytes: bytes.len(),
+            operations,
         };
+        let (prefill, operations) = number(0).zip(number(8)).ok_or(wrong_length(0))?;
         if operations > OPERATIONS_MAX as u64 {
             return Err(WorkloadError::TooMany { operations });
         }
         if bytes.len() != HEADER + RECORD * operations as usize {
-            let bytes = bytes.len();
-            return Err(WorkloadError::Length { bytes, operations });
+            return Err(wrong_length(operations));
         }
         if prefill >= operations {
             return Err(WorkloadError::Prefill {

@@ -138,24 +138,21 @@ pub(crate) fn run(args: &BenchArgs) -> Result<(), Failure> {
     match &args.command {
         BenchCommand::Workload(args) => make_workload(args),
         BenchCommand::Match(args) => match_orders(args),
-        BenchCommand::Measured(args) => {
-            measured::run(args, &mut io::stdout().lock()).map_err(|error| {
-                error
-                    .downcast::<io::Error>()
-                    .map_or_else(Failure::Failed, Failure::from)
-            })
-        }
-        BenchCommand::Agent { judged } => {
-            let written = agent::run(judged, &mut io::stdout().lock());
-            written.map_err(|error| match error.downcast::<io::Error>() {
-                Ok(error) => Failure::from(*error),
-                Err(error) => Failure::Failed(anyhow::anyhow!("{error}")),
-            })
-        }
+        BenchCommand::Measured(args) => print_tables(|out| measured::run(args, out)),
+        BenchCommand::Agent { judged } => print_tables(|out| agent::run(judged, out)),
         BenchCommand::Record(args) => system::record(args),
         BenchCommand::Size(args) => system::size(args),
         BenchCommand::Verify(args) => verify(args),
     }
+}
+
+/// Runs benchmarks that write their own tables, and tells a closed output from a failure.
+fn print_tables(write: impl FnOnce(&mut dyn Write) -> anyhow::Result<()>) -> Result<(), Failure> {
+    write(&mut io::stdout().lock()).map_err(|error| {
+        error
+            .downcast::<io::Error>()
+            .map_or_else(Failure::Failed, Failure::from)
+    })
 }
 
 fn make_workload(args: &WorkloadArgs) -> Result<(), Failure> {

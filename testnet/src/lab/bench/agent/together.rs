@@ -1,8 +1,8 @@
 //! The bundled park's energy cost without trading, with trading, and with a battery as well.
 
-use std::error::Error;
 use std::io::Write;
 
+use anyhow::Result;
 use wattle_agent::prelude::*;
 
 use super::{Backtest, END, PARK, PARK_SUN, Tariff, day, days, prices, series, site};
@@ -17,16 +17,13 @@ type Costs = Vec<f64>;
 
 /// Writes a row for each month, and a total. Trades are internal to the park, so together the
 /// tenants pay what a single owner of all their meters would.
-pub(super) fn write_monthly_results(
-    year: &Year,
-    out: &mut dyn Write,
-) -> Result<(), Box<dyn Error>> {
+pub(super) fn write_monthly_results(year: &Year, out: &mut dyn Write) -> Result<()> {
     let days = days()?;
     let load = series(year, PARK)?;
     let sun = series(year, PARK_SUN)?;
     let prices = prices(Tariff::Shanghai, &days, &sun)?;
     let site = site((1_900, 600));
-    let costs = |load: &Series, sun: Option<&Series>, strategy| -> Result<Costs, Box<dyn Error>> {
+    let costs = |load: &Series, sun: Option<&Series>, strategy| -> Result<Costs> {
         let stretch = day(LEARNS_DAYS)..day(END);
         let mut test = Backtest::new(&site, load, &prices, &days, stretch);
         test.sun = sun;
@@ -56,7 +53,7 @@ pub(super) fn write_monthly_results(
         Strategy::Foresight,
     ];
     let ways = ways.map(|strategy| costs(&load, Some(&sun), strategy));
-    let ways: Vec<Costs> = ways.into_iter().collect::<Result<_, _>>()?;
+    let ways: Vec<Costs> = ways.into_iter().collect::<Result<_>>()?;
     writeln!(
         out,
         "| month | each alone with the grid, CNY | trading, % | and a clock, % | and the agent, % | \
