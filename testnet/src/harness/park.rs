@@ -4,7 +4,7 @@ mod newcomer;
 mod process;
 
 pub use process::NodeProcess;
-pub(crate) use process::status_kb;
+pub(crate) use process::{stat_time, status_kb};
 pub use wattle_node::process::wait_for;
 pub(crate) use wattle_node::process::{Process, free_address};
 

@@ -196,7 +196,7 @@ impl NodeProcess {
     /// CPU time used so far, if available.
     #[must_use]
     pub(crate) fn processor_time(&self) -> Option<Duration> {
-        processor_time(self.pid()?)
+        stat_time(self.pid()?, 11)
     }
 
     /// `kill -9`.
@@ -251,12 +251,12 @@ pub(crate) fn status_kb(pid: u32, name: &str) -> Option<u64> {
     line.trim().strip_suffix("kB")?.trim().parse().ok()
 }
 
-/// A process's CPU time so far, if available.
-pub(crate) fn processor_time(pid: u32) -> Option<Duration> {
+/// The user time at index `user` after the name in `/proc/PID/stat`, plus the system time after it.
+pub(crate) fn stat_time(pid: u32, user: usize) -> Option<Duration> {
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     // The program name is in parentheses and may contain anything. The third field follows it.
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
     let ticks = |field: usize| fields.get(field)?.parse::<u64>().ok();
-    let ticks = ticks(11)? + ticks(12)?;
+    let ticks = ticks(user)? + ticks(user + 1)?;
     Some(Duration::from_millis(ticks * TICK_MS))
 }

@@ -96,10 +96,7 @@ pub(super) fn findings(parks: &[Park], summary: &Value) -> anyhow::Result<String
 
 /// Each park's months and the district's July equal the energy that the meters were given.
 pub(super) fn totals(parks: &[Park], summary: &Value) -> anyhow::Result<String> {
-    let mut total = Energy {
-        generated: 0,
-        consumed: 0,
-    };
+    let mut total = Energy::default();
     let mut counted = 0;
     for park in parks {
         if park.case.is_falsified() || park.case == Case::Unreachable {

@@ -34,7 +34,7 @@ const LISTS: ItemsPerEvent = ItemsPerEvent {
 };
 
 /// The energy that a park's meters were given, in watt-hours.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Energy {
     pub(super) generated: i64,
     /// It includes what the batteries lost or kept.

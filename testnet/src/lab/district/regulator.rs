@@ -11,6 +11,7 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::Value;
 
 use super::plan::Calendar;
+use crate::harness::park::stat_time;
 
 /// Exit codes of a finished run: no finding, a finding, and a park whose status is unknown.
 const FINISHED: [Option<i32>; 3] = [Some(0), Some(5), Some(6)];
@@ -128,12 +129,6 @@ fn finish(command: &mut Command) -> anyhow::Result<Outcome> {
 
 /// `cutime` plus `cstime` of proc_pid_stat(5), which counts hundredths of a second.
 fn children_cpu_s() -> anyhow::Result<f64> {
-    let stat = fs::read_to_string("/proc/self/stat")?;
-    let (_, fields) = stat.rsplit_once(')').context("cannot read the CPU time")?;
-    let ticks = fields
-        .split_whitespace()
-        .skip(13)
-        .take(2)
-        .map(str::parse::<f64>);
-    Ok(ticks.sum::<Result<f64, _>>()? / 100.0)
+    let time = stat_time(std::process::id(), 13);
+    Ok(time.context("cannot read the CPU time")?.as_secs_f64())
 }
