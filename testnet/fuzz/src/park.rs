@@ -234,6 +234,34 @@ impl Running {
             left -= u32::from(!self.honest);
         }
     }
+
+    fn steps(&mut self, bytes: &[u8]) -> Vec<Vec<u16>> {
+        let mut codes = Vec::new();
+        let mut rest = bytes;
+        for _ in 0..STEPS_MAX {
+            let Some((first, after)) = rest.split_first() else {
+                break;
+            };
+            rest = after;
+            if *first >= 128 {
+                self.pass(u64::from(*first) - 127);
+                continue;
+            }
+            let Some((length, after)) = rest.split_first_chunk::<2>() else {
+                break;
+            };
+            let length = usize::from(u16::from_le_bytes(*length));
+            let Some((action, after)) = after.split_at_checked(length) else {
+                break;
+            };
+            rest = after;
+            let seed = AUTHORS[usize::from(*first) % AUTHORS.len()];
+            if let Ok(action) = codec::decode::<Action>(action) {
+                codes.push(self.perform(key(seed).public(), action));
+            }
+        }
+        codes
+    }
 }
 
 /// Runs the steps encoded in `bytes`.
@@ -289,37 +317,6 @@ pub(crate) fn run_actions(life: &[(u64, u8, Action)]) -> Vec<Ledger> {
     }
     ledgers.push(running.driver.ledger);
     ledgers
-}
-
-impl Running {
-    fn steps(&mut self, bytes: &[u8]) -> Vec<Vec<u16>> {
-        let running = self;
-        let mut codes = Vec::new();
-        let mut rest = bytes;
-        for _ in 0..STEPS_MAX {
-            let Some((first, after)) = rest.split_first() else {
-                break;
-            };
-            rest = after;
-            if *first >= 128 {
-                running.pass(u64::from(*first) - 127);
-                continue;
-            }
-            let Some((length, after)) = rest.split_first_chunk::<2>() else {
-                break;
-            };
-            let length = usize::from(u16::from_le_bytes(*length));
-            let Some((action, after)) = after.split_at_checked(length) else {
-                break;
-            };
-            rest = after;
-            let seed = AUTHORS[usize::from(*first) % AUTHORS.len()];
-            if let Ok(action) = codec::decode::<Action>(action) {
-                codes.push(running.perform(key(seed).public(), action));
-            }
-        }
-        codes
-    }
 }
 
 /// The bytes of a step by an author.
