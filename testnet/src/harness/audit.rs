@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 use wattle_defaults::park::OPERATOR;
 use wattle_formats::export::Progress;
 use wattle_formats::log::Policy;
-use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, WattHours};
 use wattle_verify::claim::Report;
 use wattle_verify::directory::Directory;
@@ -241,12 +240,6 @@ impl Audit {
     #[must_use]
     pub fn total_money(&self, of: impl Fn(&Tenant) -> Money) -> Money {
         Money(self.tenants.iter().map(|tenant| of(tenant).0).sum())
-    }
-
-    /// The first settled interval.
-    #[must_use]
-    pub fn first(&self) -> Option<DeliveryInterval> {
-        self.first_interval.map(DeliveryInterval)
     }
 }
 

@@ -27,7 +27,7 @@ use crate::harness::replay::ParkPrices;
 use crate::harness::script::{ItemsPerEvent, Script, may_be_rejected};
 
 /// The one node of a recording.
-const NODE: NodeId = NodeId(1);
+pub(crate) const NODE: NodeId = NodeId(1);
 /// Events put into one batch.
 const EVENTS_PER_BATCH: usize = 50;
 /// The limit on event bytes per batch, which only a single larger event may exceed.
@@ -75,10 +75,11 @@ pub(crate) struct Recorder<'a, E> {
 /// A recorded log with the keys of its one node.
 #[derive(Clone)]
 pub struct Recording {
-    keyring: Keyring,
-    genesis: Genesis,
-    leaves: Vec<Vec<u8>>,
-    sealed_at: Timestamp,
+    pub(super) keyring: Keyring,
+    pub(super) genesis: Genesis,
+    /// They end with a seal.
+    pub(super) leaves: Vec<Vec<u8>>,
+    pub(super) sealed_at: Timestamp,
 }
 
 /// Records a profile's days and writes `export/` and `policy` to a new or empty directory. Leaves
@@ -165,22 +166,12 @@ impl Recording {
             ItemsPerEvent::default(),
             &mut keep,
         )?;
-        Ok(Self::of_leaves(keyring.clone(), genesis, leaves, sealed_at))
-    }
-
-    /// Leaves that end with a seal, and the keys they were signed with.
-    pub(crate) fn of_leaves(
-        keyring: Keyring,
-        genesis: Genesis,
-        leaves: Vec<Vec<u8>>,
-        sealed_at: Timestamp,
-    ) -> Self {
-        Self {
-            keyring,
+        Ok(Self {
+            keyring: keyring.clone(),
             genesis,
             leaves,
             sealed_at,
-        }
+        })
     }
 
     /// The park's genesis.

@@ -6,8 +6,7 @@ use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, OrderId};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::SigningKey;
-use wattle_formats::log::Policy;
-use wattle_formats::registration::{NodeId, ParticipantId};
+use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::settlement::{Account, PostingKind};
@@ -19,10 +18,8 @@ use wattle_verify::verify;
 
 use crate::harness::export::Files;
 use crate::harness::keyring::Keyring;
-use crate::harness::record::Recording;
+use crate::harness::record::{NODE, Recording};
 
-/// The one node.
-pub(crate) const NODE: NodeId = NodeId(1);
 /// A batch after this delay seals whatever was recorded.
 const SEAL_AFTER_MS: u64 = 60_000;
 
@@ -146,16 +143,18 @@ impl SoloPark {
         self.collect_facts();
         let seal = self.driver.seals.last();
         let (sealed, at) = seal.map_or((0, self.now()), |seal| (seal.size as usize, seal.time));
-        let leaves = self.leaves()[..sealed].to_vec();
-        let genesis = self.ledger().genesis().clone();
-        Recording::of_leaves(self.keyring.clone(), genesis, leaves, at)
+        Recording {
+            keyring: self.keyring.clone(),
+            genesis: self.ledger().genesis().clone(),
+            leaves: self.leaves()[..sealed].to_vec(),
+            sealed_at: at,
+        }
     }
 
     /// Verifies the park's log so far.
     pub(crate) fn verified(&mut self) -> Report {
         let recording = self.recording();
-        let policy = Policy::parse(&recording.genesis().policy().to_string());
-        let policy = policy.expect("a genesis gives a policy");
+        let policy = recording.genesis().policy();
         verify(&Files(recording.files()), &policy, &mut |_| {})
     }
 }

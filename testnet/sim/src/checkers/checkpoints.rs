@@ -145,22 +145,13 @@ impl Checkpoints {
 
     /// The policy of the voters at a log size.
     fn policy_at(&mut self, size: u64, log: &Log) -> &Policy {
-        let voters = log.voters_at(size);
         let genesis = &self.genesis;
-        let nodes = match voters {
-            Some(voters) => self
-                .nodes
-                .iter()
-                .filter(|node| voters.contains(&node.id))
-                .cloned(),
-            None => {
-                return self
-                    .policies
-                    .entry(Vec::new())
-                    .or_insert_with(|| genesis.policy());
-            }
+        let Some(voters) = log.voters_at(size) else {
+            let founding = self.policies.entry(Vec::new());
+            return founding.or_insert_with(|| genesis.policy());
         };
-        let nodes: Vec<NodeRecord> = nodes.collect();
+        let nodes = self.nodes.iter().filter(|node| voters.contains(&node.id));
+        let nodes: Vec<NodeRecord> = nodes.cloned().collect();
         let ids = nodes.iter().map(|node| node.id).collect();
         let policy = || genesis::policy(genesis, &nodes);
         self.policies.entry(ids).or_insert_with(policy)

@@ -17,7 +17,8 @@ use wattle_market::units::Price;
 use super::StatementError;
 use super::tokens::{Tokens, Unreadable, Verdict};
 use crate::harness::keyring::{Keyring, Signer};
-use crate::harness::solo::{NODE, SoloPark};
+use crate::harness::record::NODE;
+use crate::harness::solo::SoloPark;
 
 /// 2026-07-01 00:00 in Shanghai.
 const FIRST: DeliveryInterval = DeliveryInterval(1_980_928);

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Price, WattHours};
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -61,7 +62,7 @@ impl Audit {
         let used = self.total(|tenant| tenant.used_wh);
         let received = self.total(|tenant| tenant.received_wh);
         let exported = self.total(|tenant| tenant.exported_wh);
-        if let Some(first) = self.first() {
+        if let Some(first) = self.first_interval.map(DeliveryInterval) {
             let settled = format!("{} intervals from {}", self.intervals, park_time(first));
             lines.push(("Settled", settled));
         }

@@ -22,7 +22,7 @@ pub(super) struct Part {
     /// Entries before it.
     pub(super) from: usize,
     /// State and start at an earlier seal.
-    other: [Vec<u8>; 2],
+    pub(super) other: [Vec<u8>; 2],
 }
 
 impl Part {
@@ -33,11 +33,6 @@ impl Part {
         assert!(earlier < from, "the log has two seals by then");
         let other = [STATE, START].map(|path| other.0[path].clone());
         Ok(Self { files, from, other })
-    }
-
-    /// The state at an earlier seal.
-    pub(super) fn other_state(&self) -> &[u8] {
-        &self.other[0]
     }
 }
 

@@ -26,7 +26,8 @@ impl Forger {
             rows_of(&ledger.expect("the honest state can be read"))
         };
         let before = rows(&honest.0[STATE]);
-        let other = rows(self.part.other_state());
+        let [earlier_state, _] = &self.part.other;
+        let other = rows(earlier_state);
         let mut mutator = Mutator::new(seed);
         let mut changed = before.clone();
         change(&mut mutator, &mut changed, &other);

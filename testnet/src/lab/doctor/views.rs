@@ -80,7 +80,7 @@ impl Forger {
         let participant = self.participants()[rng.below(count)];
         let honest = self.view(participant);
         let forged = match rng.below(3) {
-            0 => self.changed_file(&honest, &mut rng),
+            0 => change_file(honest.clone(), &mut rng),
             1 => self.changed_leaves(participant, &honest, &mut rng)?,
             _ => self.forge_signed_log(participant, &mut rng)?,
         };
@@ -93,15 +93,6 @@ impl Forger {
     fn participants(&self) -> Vec<ParticipantId> {
         let registry = gather(&self.files).expect("the honest export can be read");
         registry.participants().map(|(id, _)| id).collect()
-    }
-
-    fn changed_file(&self, honest: &Files, rng: &mut Mutator) -> ForgedView {
-        let mut files = honest.clone();
-        let what = change_file(&mut files, rng);
-        ForgedView {
-            doctored: ForgedExport { what, files },
-            claim: None,
-        }
     }
 
     /// The maker of a view holds no key of a node, but chooses what is in it.
@@ -336,7 +327,7 @@ fn with_leaves(view: &Files, participant: ParticipantId, leaves: &Leaves) -> Fil
 }
 
 /// Changes, cuts, lengthens or removes one file.
-fn change_file(files: &mut Files, rng: &mut Mutator) -> String {
+fn change_file(mut files: Files, rng: &mut Mutator) -> ForgedView {
     let paths: Vec<String> = files.0.keys().cloned().collect();
     let path = paths[rng.below(paths.len())].clone();
     let bytes = files
@@ -344,7 +335,7 @@ fn change_file(files: &mut Files, rng: &mut Mutator) -> String {
         .get_mut(&path)
         .expect("the path is one of the view's");
     let at = rng.below(bytes.len());
-    match rng.below(4) {
+    let what = match rng.below(4) {
         0 => {
             bytes[at] ^= 1 << rng.below(8);
             format!("{path}: a bit of byte {at} flipped")
@@ -361,6 +352,10 @@ fn change_file(files: &mut Files, rng: &mut Mutator) -> String {
             files.0.remove(&path);
             format!("{path}: removed")
         }
+    };
+    ForgedView {
+        doctored: ForgedExport { what, files },
+        claim: None,
     }
 }
 

@@ -20,7 +20,8 @@ use wattle_market::units::{Money, Price, WattHours};
 
 use super::outcome::{DayOutcome, FIRST};
 use crate::harness::keyring::{Keyring, Signer};
-use crate::harness::solo::{NODE, SoloPark};
+use crate::harness::record::NODE;
+use crate::harness::solo::SoloPark;
 
 const INTERVALS: u64 = 4;
 /// When the day's points end, so that neither this month nor the next has other intervals.

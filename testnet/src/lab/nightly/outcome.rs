@@ -165,10 +165,9 @@ impl DayOutcome {
         with_minimum: &[OrderId],
     ) -> Result<Self, String> {
         let recording = park.recording();
-        let policy = Policy::parse(&recording.genesis().policy().to_string());
         let mut lived = Self {
             files: Files(recording.files()),
-            policy: policy.map_err(|error| error.to_string())?,
+            policy: recording.genesis().policy(),
             standing: NetResults::default(),
             moved: Map::new(),
             gates: Vec::new(),
