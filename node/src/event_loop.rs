@@ -21,6 +21,7 @@ use crate::history::{History, HistoryError, HistoryReader};
 use crate::index::{Index, IndexError};
 use crate::lock_states::LockStates;
 use crate::network::Outbound;
+use crate::panics::lock;
 use crate::safeguards::Safeguards;
 use crate::snapshots::progress::CatchUpSaver;
 use crate::snapshots::{SnapshotError, SnapshotFile, Snapshots};
@@ -30,7 +31,7 @@ use crate::watchdog;
 use gate::{Message, SubmittedEvidence, Waiter};
 use round::Round;
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use wattle_formats::entry::Entry;
 use wattle_formats::evidence::Evidence;
@@ -51,16 +52,12 @@ const SWEEP: Duration = Duration::from_secs(1);
 const TICKS_BEHIND_MAX: u32 = 3;
 
 /// The clock, shared with the API.
+/// The clock only does arithmetic; a panic cannot leave it half changed.
 pub(crate) type SharedClock = Arc<Mutex<Clock>>;
 
 /// Park time by a shared clock.
 pub(crate) fn now(clock: &SharedClock) -> Timestamp {
     lock(clock).now()
-}
-
-pub(crate) fn lock(clock: &SharedClock) -> MutexGuard<'_, Clock> {
-    // The clock only does arithmetic; a panic cannot leave it half changed.
-    clock.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The clock's current speed, in milliseconds of park time per real millisecond.

@@ -23,6 +23,7 @@ pub(crate) use replay::FullFiles;
 pub(crate) use storage::BundleStorage;
 
 use crate::folder;
+use crate::panics::lock;
 use months::MonthEnds;
 use partials::RetainedPartials;
 use std::path::{Path, PathBuf};
@@ -289,7 +290,7 @@ impl History {
         folder::write_durably(&retained, note.as_bytes()).map_err(failed(retained))?;
         let latest = self.folder.join("checkpoint");
         folder::write_whole(&latest, note.as_bytes()).map_err(failed(latest))?;
-        *self.reader.published() = Some(note.to_owned());
+        *lock(&self.reader.published) = Some(note.to_owned());
         if size != self.published {
             for path in self.partials.publish(size, bytes) {
                 self.remove_partial(&path);

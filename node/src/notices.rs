@@ -1,7 +1,8 @@
 //! Meter fault notices from gateways. They are kept only in memory: a gateway repeats them hourly,
 //! and they expire after two hours.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use crate::panics::lock;
+use std::sync::Mutex;
 use wattle_client::api::MeterNotice;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::Timestamp;
@@ -17,7 +18,7 @@ pub struct Notices(Mutex<Map<MeterId, (MeterNotice, Timestamp)>>);
 impl Notices {
     /// Stores a meter's notice. An empty text clears it.
     pub fn put(&self, meter: MeterId, now: Timestamp, text: String) {
-        let mut notices = self.notices();
+        let mut notices = lock(&self.0);
         if text.is_empty() {
             if notices.remove(&meter).is_some() {
                 tracing::info!(%meter, "gateway cleared a meter fault");
@@ -43,14 +44,10 @@ impl Notices {
 
     /// Current notices by meter. They are public, so readings appear only in the node's log.
     pub fn all(&self, now: Timestamp) -> Vec<MeterNotice> {
-        let mut notices = self.notices();
+        let mut notices = lock(&self.0);
         notices.retain(|_, (_, at)| now.0.saturating_sub(at.0) < NOTICE_TTL_MS);
         let public = |it: &MeterNotice| MeterNotice::new(it.meter, it.since_ms, redact(&it.text));
         notices.values().map(|(notice, _)| public(notice)).collect()
-    }
-
-    fn notices(&self) -> MutexGuard<'_, Map<MeterId, (MeterNotice, Timestamp)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

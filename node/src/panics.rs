@@ -70,6 +70,12 @@ pub(crate) fn contain_future<F: Future>(work: F) -> impl Future<Output = Result<
     )
 }
 
+/// Locks a mutex, even if a contained panic has poisoned it. A panic must not be able to leave its
+/// value half changed.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
 /// The source line of the latest contained panic, unless a quiet day has followed it.
 pub(crate) fn recent_source_line(now: Instant) -> Option<String> {
     let lines = source_lines();
@@ -111,5 +117,5 @@ fn log(panic: &PanicHookInfo<'_>) {
 }
 
 fn source_lines() -> MutexGuard<'static, BTreeMap<String, Instant>> {
-    SOURCE_LINES.lock().unwrap_or_else(PoisonError::into_inner)
+    lock(&SOURCE_LINES)
 }

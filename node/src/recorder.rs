@@ -4,10 +4,11 @@
 //! until it has an outcome, and they are sent one at a time across all threads.
 
 use crate::config::Config;
+use crate::panics::lock;
 use anyhow::Context as _;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 use wattle_client::sender::SendError;
 use wattle_client::{Client, ClientError, Outbox, Sender, Trust};
@@ -84,10 +85,7 @@ impl Recorder {
     /// [`RecordError`].
     pub(crate) fn record(&self, action: Action) -> Result<(), RecordError> {
         // The outbox is consistent between calls, even if another thread panicked.
-        let submitter = self
-            .submitter
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let submitter = lock(&self.submitter);
         let Submitter { own, outbox } = &*submitter;
         let sender = Sender::new(own, outbox, self.park).with_patience(OUTCOME_WAIT);
         // Earlier events must have an outcome before a new one is signed.

@@ -16,10 +16,11 @@ pub(crate) use startup::{NotRepaired, open_index};
 
 use crate::event_loop::{Handle, LoopClosed, View};
 use crate::history::{BundleStorage, FullFiles, HistoryError, Suspects};
+use crate::panics::lock;
 use anyhow::Context as _;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use wattle_formats::hash::Hash;
 use wattle_formats::log::tiles::{TILE_WIDTH, TilePath};
@@ -59,10 +60,6 @@ impl Scrub {
     pub(crate) fn first_damaged(&self) -> Option<TilePath> {
         lock(&self.damaged).first().copied()
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Starts the thread, which ends with the process, or with the loop that it asks.

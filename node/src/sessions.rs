@@ -6,9 +6,10 @@
 
 mod persistent;
 
+use crate::panics::lock;
 use persistent::PersistentSessions;
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::hex;
@@ -130,7 +131,7 @@ impl Sessions {
 
     fn lock(&self) -> MutexGuard<'_, Map<Hash, Token>> {
         // The map is consistent after each change, so a poisoned lock is safe to use.
-        self.given.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.given)
     }
 }
 

@@ -8,13 +8,14 @@ pub use public::RawPublicTls;
 
 use crate::clock::wall_ms;
 use crate::event_loop::Handle;
+use crate::panics::lock;
 use crate::watchdog;
 use authorities::Authorities;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use std::{fmt, fs, io};
 use tokio::sync::watch;
@@ -241,7 +242,7 @@ impl Tls {
 
     fn served(&self) -> MutexGuard<'_, ServedCertificate> {
         // The value is replaced atomically, so a poisoned lock is safe to use.
-        self.served.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.served)
     }
 
     /// Reloads the certificate if its files have changed, and returns whether they had.

@@ -2,10 +2,11 @@
 //!
 //! It also feeds systemd's watchdog, which covers a process that cannot even exit.
 
+use crate::panics::lock;
 use std::ffi::OsStr;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::panic::Location;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 use std::{env, io, process, thread};
 
@@ -20,12 +21,12 @@ pub(crate) struct WatchGuard(usize);
 /// Watches the caller for as long as it holds the result.
 #[track_caller]
 pub(crate) fn watch() -> WatchGuard {
-    WatchGuard(operations().begin(Location::caller()))
+    WatchGuard(lock(&OPERATIONS).begin(Location::caller()))
 }
 
 impl Drop for WatchGuard {
     fn drop(&mut self) {
-        operations().end(self.0);
+        lock(&OPERATIONS).end(self.0);
     }
 }
 
@@ -39,7 +40,7 @@ pub(crate) fn start(timeout_s: u32) -> io::Result<()> {
                 let _ = notify(socket);
             }
             thread::sleep(CHECK_INTERVAL);
-            if let Some(at) = operations().check(timeout_s) {
+            if let Some(at) = lock(&OPERATIONS).check(timeout_s) {
                 break at;
             }
         };
@@ -72,10 +73,6 @@ fn notify(name: &OsStr) -> io::Result<usize> {
     let socket = UnixDatagram::unbound()?;
     socket.set_nonblocking(true)?;
     socket.send_to_addr(b"WATCHDOG=1", &address)
-}
-
-fn operations() -> MutexGuard<'static, Operations> {
-    OPERATIONS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 type Caller = &'static Location<'static>;

@@ -18,7 +18,7 @@ pub use config::Webhook;
 pub(crate) use config::load;
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
 use anyhow::ensure;
@@ -31,6 +31,7 @@ use wattle_reports::alerts::Alert;
 
 use crate::config::Config;
 use crate::network::Outbound;
+use crate::panics::lock;
 use lease::Leases;
 use message::{Message, Origin};
 use record::Record;
@@ -105,7 +106,7 @@ impl Webhooks {
 
     /// The webhooks to which alerts have been undeliverable for a while.
     pub(crate) fn failing(&self) -> Vec<String> {
-        let failing = self.failing.lock().unwrap_or_else(PoisonError::into_inner);
+        let failing = lock(&self.failing);
         let lasting = failing
             .iter()
             .filter(|(_, since)| since.elapsed() > limits::FAULT_AFTER);
@@ -113,7 +114,7 @@ impl Webhooks {
     }
 
     fn set_failing(&self, name: &str, is_failing: bool) {
-        let mut failing = self.failing.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut failing = lock(&self.failing);
         if is_failing {
             failing.entry(name.to_owned()).or_insert_with(Instant::now);
         } else {

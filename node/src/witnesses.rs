@@ -10,10 +10,11 @@ mod older;
 use crate::config::RemoteEndpoint;
 use crate::folder;
 use crate::history::HistoryReader;
+use crate::panics::lock;
 use anyhow::Context as _;
 use older::CosignatureArchive;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use wattle_client::api::AskedWitness;
 use wattle_client::witness::{WitnessClient, WitnessError};
@@ -50,6 +51,7 @@ struct ConfiguredWitness {
     endpoint: RemoteEndpoint,
     vkey: VerifierKey,
     file: PathBuf,
+    /// Rows are replaced whole; a panic cannot leave one half changed.
     known: Mutex<WitnessState>,
 }
 
@@ -125,7 +127,7 @@ impl Witnesses {
     /// What each witness has signed.
     pub fn status(&self) -> Vec<AskedWitness> {
         let status = |asked: &ConfiguredWitness| {
-            let known = asked.known();
+            let known = lock(&asked.known);
             AskedWitness {
                 name: asked.vkey.name().to_owned(),
                 vkey: asked.vkey.to_string(),
@@ -149,7 +151,7 @@ impl Witnesses {
         let all: Vec<CosignedNote> = self
             .asked
             .iter()
-            .filter_map(|asked| asked.known().cosigned.clone())
+            .filter_map(|asked| lock(&asked.known).cosigned.clone())
             .collect();
         let largest = all.iter().max_by_key(|cosigned| cosigned.size)?;
         let mut note = largest.note.clone();
@@ -167,17 +169,12 @@ impl Witnesses {
 }
 
 impl ConfiguredWitness {
-    fn known(&self) -> MutexGuard<'_, WitnessState> {
-        // Rows are replaced whole; a panic cannot leave one half changed.
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn ask_forever(&self, history: &HistoryReader, origin: &str, older: &CosignatureArchive) {
         let RemoteEndpoint { url, trust } = &self.endpoint;
         let client = match WitnessClient::new(url, WITNESS_TIMEOUT, trust, None) {
             Ok(client) => client,
             Err(error) => {
-                self.known().error = Some(error.to_string());
+                lock(&self.known).error = Some(error.to_string());
                 return;
             }
         };
@@ -209,7 +206,7 @@ impl ConfiguredWitness {
         let bytes = history.checkpoint().ok()??;
         let note = Note::parse(&bytes).ok()?;
         let size = Checkpoint::parse(note.text()).ok()?.size();
-        let known = self.known();
+        let known = lock(&self.known);
         let signed = known.cosigned.as_ref().map_or(0, |cosigned| cosigned.size);
         (size > signed || is_old && size == signed).then_some(note)
     }
@@ -221,7 +218,10 @@ impl ConfiguredWitness {
         history: &HistoryReader,
         mut note: Note,
     ) -> Result<(), WitnessError> {
-        let known = self.known().cosigned.as_ref().map_or(0, |one| one.size);
+        let known = lock(&self.known)
+            .cosigned
+            .as_ref()
+            .map_or(0, |one| one.size);
         let mut prove = |old, new| prove(history, old, new);
         let line = client.cosign(&self.vkey, &note, known, &mut prove)?;
         let size = Checkpoint::parse(note.text()).map(|checkpoint| checkpoint.size());
@@ -235,7 +235,7 @@ impl ConfiguredWitness {
             // Only this node's copy is lost; the witness keeps its own.
             tracing::warn!(%error, file = %self.file.display(), "cannot store a cosignature");
         }
-        let mut known = self.known();
+        let mut known = lock(&self.known);
         known.cosigned = cosigned(note, &self.vkey);
         known.error = None;
         Ok(())
@@ -258,7 +258,7 @@ impl ConfiguredWitness {
             WitnessError::Ahead { .. } => tracing::debug!(witness, text, "the witness is ahead"),
             _ => tracing::warn!(witness, text, "the witness has not cosigned"),
         }
-        self.known().error = Some(text);
+        lock(&self.known).error = Some(text);
     }
 }
 

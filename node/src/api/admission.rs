@@ -4,7 +4,7 @@
 //! read its responses therefore stops only itself.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use axum::body::{Body, Bytes, HttpBody as _};
@@ -16,6 +16,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use wattle_formats::keys::PublicKey;
 
 use super::failure::{Failure, within_time};
+use crate::panics::lock;
 
 /// The requests of one key that are being answered or sent.
 const KEY_SLOTS: usize = 4;
@@ -71,7 +72,7 @@ impl Admission {
     }
 
     fn slots_of(&self, key: PublicKey) -> Arc<Semaphore> {
-        let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut keys = lock(&self.keys);
         keys.get(&key).and_then(Weak::upgrade).unwrap_or_else(|| {
             let slots = Arc::new(Semaphore::new(KEY_SLOTS));
             keys.retain(|_, slots| slots.strong_count() > 0);

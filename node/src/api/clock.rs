@@ -5,6 +5,7 @@ use super::access::{AuthenticatedReader, active_role};
 use super::failure::Failure;
 use super::query::Parameters;
 use crate::event_loop::{self, View};
+use crate::panics::lock;
 use axum::extract::{RawQuery, State};
 use axum::http::StatusCode;
 use wattle_client::api::TimeHold;
@@ -29,7 +30,7 @@ pub(super) async fn confirm(
     let parameters = Parameters::parse(query.as_deref(), &["time_ms", "hold_month_close"])?;
     let time = Timestamp(parameters.required("time_ms")?);
     let hold_month_close = parameters.optional("hold_month_close")?.unwrap_or(false);
-    if !event_loop::lock(&api.clock).confirm(time) {
+    if !lock(&api.clock).confirm(time) {
         let own = time_text(
             event_loop::now(&api.clock),
             api.genesis.body().utc_offset_minutes,
@@ -63,7 +64,7 @@ pub(super) fn time_hold(view: &View) -> Option<TimeHold> {
 
 /// The step of the system clock that the node is ignoring.
 pub(super) fn step_ms(api: &Api) -> Option<i64> {
-    event_loop::lock(&api.clock).step_ms()
+    lock(&api.clock).step_ms()
 }
 
 /// Whether the system clock says that more than a gate's lead time has passed unnoticed.

@@ -21,7 +21,7 @@ use wattle_reports::checks::fault;
 use super::access::Reader;
 use super::failure::Failure;
 use super::{Api, backup};
-use crate::panics::contain_future;
+use crate::panics::{contain_future, lock};
 
 /// The state that fault detection and logging keep between checks.
 #[derive(Default)]
@@ -119,7 +119,7 @@ async fn detect_all(api: &Api, backup_age_max_s: u64) -> Result<Vec<Fault>, Fail
     let own = detect::of_this_node(api).await?;
     let mut all = api.ask(detect::of_state).await?;
     all.extend(own.of_park);
-    let peers = api.gossip.peers();
+    let peers = lock(&api.gossip.peers);
     let mut reports = vec![&own.health];
     reports.extend(
         own.answering

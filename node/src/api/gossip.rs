@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::ops::ControlFlow;
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
@@ -20,7 +20,7 @@ use super::{Api, addresses};
 use crate::clones::{ClonePair, Detector, Precedence, Presence, Relay};
 use crate::event_loop::View;
 use crate::network::Call;
-use crate::panics::contain_future;
+use crate::panics::{contain_future, lock};
 
 const PERIOD: Duration = Duration::from_secs(2);
 /// The period while another process with this node's keys may be running.
@@ -34,7 +34,7 @@ const MESSAGE_BYTES_MAX: usize = 512 << 10;
 pub(super) struct Gossip {
     /// Where this node listens for peers, and for clients.
     pub(super) listen: OnceLock<[SocketAddr; 2]>,
-    peers: Mutex<BTreeMap<NodeId, Peer>>,
+    pub(super) peers: Mutex<BTreeMap<NodeId, Peer>>,
     /// The peers whose ledger was not a prefix of this node's when they were last compared. They
     /// stay listed while they are offline, because a node can stop when it finds a conflict.
     pub(super) forked: watch::Sender<BTreeSet<NodeId>>,
@@ -83,14 +83,10 @@ struct Message {
 }
 
 impl Gossip {
-    pub(super) fn peers(&self) -> MutexGuard<'_, BTreeMap<NodeId, Peer>> {
-        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The peers whose latest report is not overdue.
     pub(super) fn responsive_peers(&self, members: usize) -> Vec<NodeId> {
         let is_recent = |at: Instant| at.elapsed() < cycle(members) + PERIOD;
-        let peers = self.peers();
+        let peers = lock(&self.peers);
         let heard = peers
             .iter()
             .filter(|(_, it)| it.heard.is_some_and(is_recent));
@@ -102,7 +98,7 @@ impl Api {
     /// A member that hangs keeps its connection, but no longer reports.
     pub(super) fn link_to(&self, id: NodeId, members: usize) -> Link {
         let connected = self.network.connected();
-        let peers = self.gossip.peers();
+        let peers = lock(&self.gossip.peers);
         let is_up = |id: &NodeId| {
             let heard = peers.get(id).and_then(|it| it.heard);
             connected.contains(id) && heard.is_none_or(|at| at.elapsed() < 5 * cycle(members))
@@ -202,7 +198,7 @@ impl Api {
         let mut records = self.network.addresses().records();
         let digest = sha256(&[records.join(",").as_bytes()]);
 
-        let peers = self.gossip.peers();
+        let peers = lock(&self.gossip.peers);
         let has_them = |id| {
             peers
                 .get(id)
@@ -216,7 +212,7 @@ impl Api {
 
     /// Notes which members are connected, and forgets the reports of the others.
     fn track_peers(&self, members: &[NodeRecord], removed: &[NodeId], connected: &[NodeId]) {
-        let mut peers = self.gossip.peers();
+        let mut peers = lock(&self.gossip.peers);
         let seen = Instant::now();
         for id in members.iter().map(|it| it.id).filter(|id| *id != self.node) {
             let peer = peers.entry(id).or_insert(Peer {
@@ -272,7 +268,7 @@ impl Api {
             heard: Some(Instant::now()),
             address_digest: Some(message.address_digest),
         };
-        self.gossip.peers().insert(from, peer);
+        lock(&self.gossip.peers).insert(from, peer);
 
         let others = relay.exchange(from, message.presence, elapsed_ms(started));
         let reply = serde_json::to_vec(&others);

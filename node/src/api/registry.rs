@@ -4,7 +4,7 @@ mod narrow;
 mod neighborhood;
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use super::Api;
 use super::access::{self, Reader};
@@ -13,6 +13,7 @@ use super::failure::Failure;
 use super::query::PathParameter;
 use super::readings::is_in_round;
 use crate::event_loop::View;
+use crate::panics::lock;
 use axum::Json;
 use axum::extract::State;
 use narrow::Scope;
@@ -227,11 +228,7 @@ pub(super) fn registry_of(api: &Api, view: &View) -> Registry {
 /// The whole registry.
 pub(super) fn shared_registry(api: &Api, view: &View) -> Arc<Registry> {
     let applied = view.replica.applied_index();
-    let mut cached = api
-        .registry
-        .whole
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner);
+    let mut cached = lock(&api.registry.whole);
     cached.take_if(|(index, registry)| *index != applied || registry.log != extent(view));
 
     let (_, registry) = cached.get_or_insert_with(|| (applied, Arc::new(build(api, view))));

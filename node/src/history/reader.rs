@@ -2,8 +2,9 @@
 
 use super::storage::{self, StoredBundle};
 use crate::folder;
+use crate::panics::lock;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::{fs, io};
 use wattle_formats::log::tiles::{TILE_WIDTH, TilePath, truncate};
 
@@ -15,7 +16,7 @@ const READ_ATTEMPTS_MAX: usize = 4;
 pub struct HistoryReader {
     folder: PathBuf,
     /// The last checkpoint that this process has published, which no damage to its file affects.
-    published: Arc<Mutex<Option<String>>>,
+    pub(super) published: Arc<Mutex<Option<String>>>,
 }
 
 impl HistoryReader {
@@ -26,15 +27,9 @@ impl HistoryReader {
         }
     }
 
-    pub(super) fn published(&self) -> MutexGuard<'_, Option<String>> {
-        self.published
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The last published checkpoint.
     pub fn checkpoint(&self) -> io::Result<Option<Vec<u8>>> {
-        match self.published().clone() {
+        match lock(&self.published).clone() {
             Some(note) => Ok(Some(note.into_bytes())),
             None => folder::read_if_there(&self.folder.join("checkpoint")),
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use wattle_formats::hash::Hash;
 use wattle_formats::log::tiles::{
@@ -15,6 +15,7 @@ use wattle_formats::log::tree::{Tree, leaf_hash};
 use super::replay::read;
 use super::{FullFiles, History, HistoryError};
 use crate::folder;
+use crate::panics::lock;
 
 const WIDTH: u64 = TILE_WIDTH as u64;
 /// Further bundles that reads report wait for the next pass of the scrub.
@@ -33,22 +34,18 @@ pub(crate) struct Suspects(Arc<Mutex<BTreeSet<u64>>>);
 
 impl Suspects {
     pub(crate) fn add(&self, bundle: u64) {
-        let mut bundles = self.lock();
+        let mut bundles = lock(&self.0);
         if bundles.len() < SUSPECTS_MAX {
             bundles.insert(bundle);
         }
     }
 
     pub(crate) fn first(&self) -> Option<TilePath> {
-        TilePath::new(TileKind::Entries, *self.lock().first()?, TILE_WIDTH).ok()
+        TilePath::new(TileKind::Entries, *lock(&self.0).first()?, TILE_WIDTH).ok()
     }
 
     pub(crate) fn remove(&self, bundle: u64) {
-        self.lock().remove(&bundle);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeSet<u64>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0).remove(&bundle);
     }
 }
 
@@ -107,7 +104,7 @@ impl History {
 
     /// Rewrites the published checkpoint and its retained copy, if they are missing or damaged.
     pub(crate) fn repair_checkpoint(&self) -> std::io::Result<()> {
-        let Some(note) = self.reader.published().clone() else {
+        let Some(note) = lock(&self.reader.published).clone() else {
             return Ok(());
         };
         for name in ["checkpoint", &format!("checkpoints/{}", self.published)] {

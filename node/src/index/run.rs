@@ -14,12 +14,13 @@ use super::row::{KEY_BYTES, Key, Span, VALUE_BYTES, leaf_of};
 use super::segment::Segment;
 use super::table::{BLOCK_ROWS, Table};
 use crate::folder;
+use crate::panics::lock;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write as _};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use wattle_formats::hash::sha256;
 use wattle_ordered::Map;
 
@@ -148,7 +149,7 @@ impl Run {
     /// Continues with the file of a run that was built again from the same leaves.
     pub(super) fn replace_by(&self, rebuilt: &Run) -> io::Result<()> {
         fs::rename(&rebuilt.path, &self.path)?;
-        *self.content.lock().unwrap_or_else(PoisonError::into_inner) = rebuilt.content();
+        *lock(&self.content) = rebuilt.content();
         folder::sync(self.path.parent().unwrap_or(Path::new(".")))
     }
 
@@ -209,7 +210,7 @@ impl Run {
     }
 
     fn content(&self) -> Arc<Content> {
-        Arc::clone(&self.content.lock().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&lock(&self.content))
     }
 }
 
@@ -278,7 +279,7 @@ impl Content {
         is_pivot: bool,
     ) -> io::Result<Key> {
         let offset = table.offset_of(block);
-        let pivots = || self.pivots.lock().unwrap_or_else(PoisonError::into_inner);
+        let pivots = || lock(&self.pivots);
         if let Some(key) = pivots().get(&offset) {
             return Ok(*key);
         }

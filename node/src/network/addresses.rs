@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Mutex, OnceLock};
 
 use libp2p::core::{PeerRecord, SignedEnvelope};
 use libp2p::identity::Keypair;
@@ -22,6 +22,7 @@ use super::names::lookup;
 use super::swarm::key_of;
 use crate::config::Config;
 use crate::folder;
+use crate::panics::lock;
 
 const FILE: &str = "addresses.json";
 /// A longer record is ignored. Two addresses with the longest host names need far less.
@@ -60,7 +61,7 @@ impl AddressBook {
     pub(super) fn open(&self, config: &Config) {
         let path = config.data_dir.join(FILE);
         let mut seed = *config.secrets.transport_seed;
-        *self.entries() =
+        *lock(&self.entries) =
             serde_json::from_slice(&std::fs::read(&path).unwrap_or_default()).unwrap_or_default();
         let numeric = config
             .peers
@@ -76,7 +77,7 @@ impl AddressBook {
 
     /// What is known of a node.
     pub(crate) fn get(&self, node: NodeId) -> NodeAddress {
-        let entry = self.entries().get(&node).cloned().unwrap_or_default();
+        let entry = lock(&self.entries).get(&node).cloned().unwrap_or_default();
         let configured = if !entry.has_moved {
             self.setup().configured.get(&node)
         } else {
@@ -87,7 +88,7 @@ impl AddressBook {
 
     /// Where to dial a node, besides its configured address.
     pub(super) fn resolved(&self, node: NodeId) -> Option<SocketAddr> {
-        self.entries().get(&node)?.resolved
+        lock(&self.entries).get(&node)?.resolved
     }
 
     /// Uses an address from the registrar until the node signs a new record. Returns it with the
@@ -98,7 +99,7 @@ impl AddressBook {
             .api
             .as_deref()
             .map(|api| p2p_beside(api, old.as_deref()));
-        let mut entries = self.entries();
+        let mut entries = lock(&self.entries);
         let entry = entries.entry(address.node).or_default();
         entry.p2p = address.p2p.or(beside).or(old);
         entry.api = address.api;
@@ -113,7 +114,7 @@ impl AddressBook {
             .and_then(multiaddr)
             .map(|address| address.with(Protocol::Https));
         let addresses = Vec::from_iter(multiaddr(&p2p).into_iter().chain(https));
-        let mut entries = self.entries();
+        let mut entries = lock(&self.entries);
         let own = entries.entry(self.setup().node).or_default();
         let signed = own.record.as_ref().and_then(|(_, text)| parse(text));
         if signed.is_none_or(|record| record.addresses() != addresses)
@@ -127,7 +128,7 @@ impl AddressBook {
 
     /// The signed records to pass on.
     pub(crate) fn records(&self) -> Vec<String> {
-        self.entries()
+        lock(&self.entries)
             .values()
             .filter_map(|entry| Some(entry.record.clone()?.1))
             .collect()
@@ -157,7 +158,7 @@ impl AddressBook {
             else {
                 continue;
             };
-            let mut entries = self.entries();
+            let mut entries = lock(&self.entries);
             let entry = entries.entry(node).or_default();
             let is_newer = entry
                 .record
@@ -175,8 +176,8 @@ impl AddressBook {
 
     /// Forgets removed nodes, looks up the addresses of disconnected ones, and stores any change.
     pub(crate) async fn maintain(&self, removed: &[NodeId], connected: &[NodeId]) {
-        self.entries().retain(|id, _| !removed.contains(id));
-        let entries = self.entries().clone();
+        lock(&self.entries).retain(|id, _| !removed.contains(id));
+        let entries = lock(&self.entries).clone();
         let setup = self.setup();
         for (node, entry) in entries {
             let is_needed = entry.has_moved || !setup.configured.contains_key(&node);
@@ -186,7 +187,7 @@ impl AddressBook {
                 && !connected.contains(&node)
             {
                 let resolved = lookup(&name).await;
-                self.entries().entry(node).or_default().resolved = resolved;
+                lock(&self.entries).entry(node).or_default().resolved = resolved;
             }
         }
         self.store().await;
@@ -195,7 +196,7 @@ impl AddressBook {
     /// Writes the list, if it has changed.
     pub(crate) async fn store(&self) {
         let mut stored = self.stored.lock().await;
-        let bytes = serde_json::to_vec(&*self.entries()).expect("addresses are plain JSON");
+        let bytes = serde_json::to_vec(&*lock(&self.entries)).expect("addresses are plain JSON");
         if *stored != bytes {
             stored.clone_from(&bytes);
             let path = self.setup().path.clone();
@@ -210,10 +211,6 @@ impl AddressBook {
         self.setup
             .get()
             .expect("the list is opened when the network starts")
-    }
-
-    fn entries(&self) -> MutexGuard<'_, BTreeMap<NodeId, Entry>> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

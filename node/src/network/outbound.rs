@@ -4,8 +4,9 @@ use super::addresses::AddressBook;
 use super::calls::Calls;
 use super::frame::FRAME_OVERHEAD_BYTES;
 use super::{Cause, MESSAGE_BYTES_MAX};
+use crate::panics::lock;
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use tokio::sync::Notify;
 use wattle_client::version::Version;
 use wattle_formats::keys::PublicKey;
@@ -21,6 +22,7 @@ const QUEUE_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// The event loop's handle for sending to peers.
 #[derive(Debug, Clone)]
 pub struct Outbound {
+    /// Nothing below the lock leaves a queue half changed, so a poisoned one is still sound.
     queues: Arc<Mutex<Map<NodeId, Queue>>>,
     /// The last queued messages for removed nodes, which tell them of their removal.
     farewells: Arc<Mutex<Map<NodeId, Vec<Vec<u8>>>>>,
@@ -78,8 +80,8 @@ impl Outbound {
 
     /// Replaces the list of accepted peers.
     pub fn set_peers(&self, peers: Vec<NodeRecord>) {
-        let mut queues = self.lock();
-        let mut farewells = self.farewells();
+        let mut queues = lock(&self.queues);
+        let mut farewells = lock(&self.farewells);
         queues.retain(|id, queue| {
             let stays = peers.iter().any(|peer| peer.id == *id);
             if !stays {
@@ -92,29 +94,22 @@ impl Outbound {
             queues.entry(peer.id).or_default();
         }
         drop(queues);
-        *self.peers.lock().unwrap_or_else(PoisonError::into_inner) = Some(peers);
+        *lock(&self.peers) = Some(peers);
         self.wake.notify_one();
     }
 
     /// Sets what removed nodes are told when they connect.
     pub(crate) fn set_dismissals(&self, dismissals: Vec<(PublicKey, Vec<u8>)>) {
-        *self
-            .dismissals
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner) = dismissals.into_iter().collect();
+        *lock(&self.dismissals) = dismissals.into_iter().collect();
     }
 
     pub(super) fn dismissal(&self, key: &PublicKey) -> Option<Vec<u8>> {
-        self.dismissals
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .get(key)
-            .cloned()
+        lock(&self.dismissals).get(key).cloned()
     }
 
     /// Takes the new peer list, if it has changed.
     pub(super) fn take_peers(&self) -> Option<Vec<NodeRecord>> {
-        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut peers = lock(&self.peers);
         peers.take()
     }
 
@@ -129,8 +124,7 @@ impl Outbound {
 
     /// Wakes the senders of all queued messages.
     pub(crate) fn flush(&self) {
-        for queue in self
-            .lock()
+        for queue in lock(&self.queues)
             .values()
             .filter(|queue| !queue.messages.is_empty())
         {
@@ -140,7 +134,7 @@ impl Outbound {
 
     /// Like [`Self::send`], but small messages may wait for [`Self::flush`] and share a frame.
     pub(crate) fn queue(&self, to: NodeId, bytes: Vec<u8>) -> bool {
-        let mut queues = self.lock();
+        let mut queues = lock(&self.queues);
         let Some(queue) = queues.get_mut(&to) else {
             return false;
         };
@@ -165,7 +159,7 @@ impl Outbound {
     /// Hands a peer's queue to a stream task, which the returned `Notify` wakes.
     pub(super) fn keep(&self, peer: NodeId) -> Arc<Notify> {
         let sender = Arc::new(Notify::new());
-        if let Some(queue) = self.lock().get_mut(&peer) {
+        if let Some(queue) = lock(&self.queues).get_mut(&peer) {
             queue.sender = Some(Arc::clone(&sender));
         }
         sender
@@ -173,7 +167,7 @@ impl Outbound {
 
     /// Whether messages wait for a peer.
     pub(super) fn has_messages(&self, peer: NodeId) -> bool {
-        let queues = self.lock();
+        let queues = lock(&self.queues);
         queues
             .get(&peer)
             .is_some_and(|queue| !queue.messages.is_empty())
@@ -181,7 +175,7 @@ impl Outbound {
 
     /// Peers that are connected.
     pub(crate) fn connected(&self) -> Vec<NodeId> {
-        let queues = self.lock();
+        let queues = lock(&self.queues);
         queues
             .iter()
             .filter(|(_, queue)| queue.connected)
@@ -191,7 +185,7 @@ impl Outbound {
 
     /// Peers that are not connected, each with the likely cause once a dial has failed.
     pub(crate) fn unreached(&self) -> Vec<(NodeId, Option<Cause>)> {
-        let queues = self.lock();
+        let queues = lock(&self.queues);
         let missing = queues.iter().filter(|(_, queue)| !queue.connected);
         missing
             .map(|(peer, queue)| (*peer, queue.unreached))
@@ -200,7 +194,7 @@ impl Outbound {
 
     /// A peer was not reached.
     pub(super) fn set_unreached(&self, peer: NodeId, cause: Cause) {
-        if let Some(queue) = self.lock().get_mut(&peer) {
+        if let Some(queue) = lock(&self.queues).get_mut(&peer) {
             queue.unreached = Some(cause);
         }
     }
@@ -208,10 +202,7 @@ impl Outbound {
     /// Logs once that a peer lacks a protocol, or uses it in a form that this node cannot read.
     /// Such a peer cannot state its version, so the message covers both sides.
     pub(crate) fn report_incompatible(&self, peer: NodeId) {
-        let mut reported = self
-            .incompatible
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut reported = lock(&self.incompatible);
         if reported.insert(peer) {
             tracing::error!(
                 node = %peer,
@@ -230,23 +221,23 @@ impl Outbound {
 
     /// The last frame for a removed node.
     pub(super) fn take_farewell(&self, node: NodeId) -> Vec<Vec<u8>> {
-        self.farewells().remove(&node).unwrap_or_default()
+        lock(&self.farewells).remove(&node).unwrap_or_default()
     }
 
     /// Messages that were dropped so far.
     pub fn dropped(&self) -> u64 {
-        self.lock().values().map(|queue| queue.dropped).sum()
+        lock(&self.queues).values().map(|queue| queue.dropped).sum()
     }
 
     /// Takes messages that together fit into one frame.
     pub(super) fn take_frame(&self, peer: NodeId) -> Vec<Vec<u8>> {
-        let mut queues = self.lock();
+        let mut queues = lock(&self.queues);
         queues.get_mut(&peer).map(Queue::frame).unwrap_or_default()
     }
 
     /// Records a connect or disconnect, and drops the peer's queued messages.
     pub(super) fn set_connected(&self, peer: NodeId, connected: bool) {
-        if let Some(queue) = self.lock().get_mut(&peer) {
+        if let Some(queue) = lock(&self.queues).get_mut(&peer) {
             let dropped = queue.dropped + queue.messages.len() as u64;
             *queue = Queue {
                 connected,
@@ -259,17 +250,6 @@ impl Outbound {
     /// Resolves when the peer list has changed.
     pub(super) async fn peers_changed(&self) {
         self.wake.notified().await;
-    }
-
-    fn farewells(&self) -> MutexGuard<'_, Map<NodeId, Vec<Vec<u8>>>> {
-        self.farewells
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Map<NodeId, Queue>> {
-        // Nothing below the lock leaves a queue half changed, so a poisoned one is still sound.
-        self.queues.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -9,8 +9,8 @@ use wattle_formats::log::tree::Tree;
 use wattle_formats::registration::NodeId;
 use wattle_replica::message::{PeerMessage, Piece};
 
-use super::lock;
 use crate::network::Outbound;
+use crate::panics::lock;
 
 /// A peer that lacks the leaves does not reply.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(2);

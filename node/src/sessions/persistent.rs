@@ -4,13 +4,14 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
 use wattle_market::interval::Timestamp;
 
 use crate::folder;
+use crate::panics::lock;
 
 /// By the hash of its cookie, each session's key and the time at which that expires.
 type Rows = BTreeMap<Hash, (PublicKey, Timestamp)>;
@@ -35,12 +36,12 @@ impl PersistentSessions {
     }
 
     pub(super) fn key(&self, session: &Hash) -> Option<PublicKey> {
-        self.rows().get(session).map(|(key, _)| *key)
+        lock(&self.rows).get(session).map(|(key, _)| *key)
     }
 
     pub(super) fn insert(&self, session: Hash, key: PublicKey, now: Timestamp, expires: Timestamp) {
         {
-            let mut rows = self.rows();
+            let mut rows = lock(&self.rows);
             rows.retain(|_, (other, end)| *other != key && *end > now);
             rows.insert(session, (key, expires));
         }
@@ -48,26 +49,22 @@ impl PersistentSessions {
     }
 
     pub(super) fn remove(&self, session: &Hash) {
-        if self.rows().remove(session).is_some() {
+        if lock(&self.rows).remove(session).is_some() {
             self.store();
         }
     }
 
     pub(super) fn keys(&self) -> Vec<PublicKey> {
-        self.rows().values().map(|(key, _)| *key).collect()
+        lock(&self.rows).values().map(|(key, _)| *key).collect()
     }
 
     fn store(&self) {
         let (_turn, Some(path)) = (self.writing.lock(), &self.path) else {
             return;
         };
-        let bytes = serde_json::to_vec(&*self.rows()).expect("sessions are valid JSON");
+        let bytes = serde_json::to_vec(&*lock(&self.rows)).expect("sessions are valid JSON");
         if let Err(error) = folder::write_durably(path, &bytes) {
             tracing::warn!(path = %path.display(), %error, "cannot store browser sessions");
         }
-    }
-
-    fn rows(&self) -> MutexGuard<'_, Rows> {
-        self.rows.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

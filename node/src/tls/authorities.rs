@@ -6,10 +6,10 @@
 use super::Tls;
 use crate::event_loop::{Handle, View};
 use crate::folder;
+use crate::panics::lock;
 use anyhow::Context as _;
 use std::io;
 use std::path::Path;
-use std::sync::{MutexGuard, PoisonError};
 use wattle_client::api::TrustUpdate;
 use wattle_client::trust::is_signed_by;
 use wattle_formats::entry::Entry;
@@ -71,13 +71,13 @@ impl Tls {
             folder::write_durably(&path, &serde_json::to_vec(&accepted)?)
                 .with_context(|| format!("cannot write {}", path.display()))?;
         }
-        let mut authorities = self.authorities();
+        let mut authorities = lock(&self.authorities);
         (authorities.accepted, authorities.is_retired) = (accepted, is_retired);
         Ok(())
     }
 
     pub(crate) fn has_retired_authority(&self) -> bool {
-        self.authorities().is_retired
+        lock(&self.authorities).is_retired
     }
 
     pub(crate) fn trust_update(&self, view: &View) -> io::Result<TrustUpdate> {
@@ -98,7 +98,7 @@ impl Tls {
         let changes = offices
             .flat_map(|(_, key)| [Some(key.added), key.revoked])
             .flatten();
-        let mut authorities = self.authorities();
+        let mut authorities = lock(&self.authorities);
         for index in changes.filter(|index| *index > 0) {
             if !authorities.events.contains_key(&index)
                 && let Some(leaf) = view.history.entry(index).map_err(io::Error::other)?
@@ -112,12 +112,6 @@ impl Tls {
             authorities: authorities.accepted.clone(),
             serving,
         })
-    }
-
-    fn authorities(&self) -> MutexGuard<'_, Authorities> {
-        self.authorities
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
     }
 }
 

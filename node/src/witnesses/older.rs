@@ -5,8 +5,9 @@
 
 use crate::folder;
 use crate::history::CHECKPOINTS_KEPT_MAX;
+use crate::panics::lock;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::{fs, io};
 use wattle_formats::log::note::{Note, NoteSignature};
 
@@ -32,7 +33,7 @@ impl CosignatureArchive {
     /// # Errors
     /// Any I/O error. The cosignature may then not be stored.
     pub(super) fn keep(&self, size: u64, note: &Note, line: &NoteSignature) -> io::Result<()> {
-        let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _writing = lock(&self.writing);
         let path = self.folder.join(size.to_string());
         let known = self.note(size)?.filter(|known| known.text() == note.text());
         let mut kept = known.unwrap_or_else(|| note.clone());

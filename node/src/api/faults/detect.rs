@@ -1,7 +1,7 @@
 //! Detects the faults that this node can see by itself.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use wattle_client::api::{Fault, FaultCode, Status};
@@ -22,7 +22,7 @@ use crate::api::registry::shared_registry;
 use crate::api::sources::REMOTE_MAX;
 use crate::api::{Api, addresses, backup};
 use crate::event_loop::View;
-use crate::panics;
+use crate::panics::{self, lock};
 
 const KEY_NOTICE_MS: u64 = 14 * 24 * 3_600_000;
 /// An election, and collecting signatures again after a restart, take less than this.
@@ -132,7 +132,7 @@ pub(super) fn internal_error(api: &Api) -> Option<Fault> {
 impl DetectorState {
     /// The members that have just been registered, and whose machines are still starting.
     fn joining(&self, members: &[NodeRecord], answering: &[NodeId]) -> Vec<NodeId> {
-        let mut known = self.members.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = lock(&self.members);
         let registered = (!known.is_empty()).then(Instant::now);
         for member in members {
             let since = known.entry(member.id).or_insert(registered);
@@ -143,7 +143,7 @@ impl DetectorState {
 
     /// Removes and returns a missing leader or seal that may still be part of normal operation.
     fn take_brief(&self, faults: &mut Vec<Fault>) -> Vec<Fault> {
-        let mut since = self.since.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut since = lock(&self.since);
         since.retain(|code, _| faults.iter().any(|it| it.code == *code));
         let is_brief = |fault: &Fault| {
             matches!(fault.code, FaultCode::NoLeader | FaultCode::SealingStalled)
@@ -210,8 +210,7 @@ fn of_settings(api: &Api, view: &View, status: &Status) -> Vec<Fault> {
     }
     let revised = view.index.revised();
     let interval = status.next_gate;
-    let settings = &api.faults.detection.settings;
-    let mut cached = settings.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut cached = lock(&api.faults.detection.settings);
     cached.take_if(|it| (it.revised, it.interval) != (revised, interval));
     let current = cached.get_or_insert_with(|| SettingsFaults {
         revised,

@@ -1,7 +1,7 @@
 //! Tracks faults over time, to log each once and to decide when to send an alert.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use wattle_client::api::{Fault, FaultCode};
@@ -14,7 +14,7 @@ use wattle_reports::checks::fault::describe;
 use super::{collect, of_park};
 use crate::api::failure::Failure;
 use crate::api::{Api, backup};
-use crate::panics::contain_future;
+use crate::panics::{contain_future, lock};
 
 const PERIOD: Duration = Duration::from_secs(2);
 /// Nodes that merely start one after another are not logged as a fault.
@@ -46,12 +46,6 @@ pub(in crate::api) struct PersistentFault {
     pub(in crate::api) onset: Timestamp,
 }
 
-impl Onsets {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<(FaultCode, Option<NodeId>), Onset>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
 impl Api {
     /// Logs each fault and its end, for as long as the node runs.
     pub(crate) async fn monitor_faults(self) {
@@ -70,7 +64,7 @@ impl Api {
     }
 
     fn record_faults(&self, faults: &[Fault], ledger_time: Timestamp) {
-        let mut onsets = self.faults.onsets.lock();
+        let mut onsets = lock(&self.faults.onsets.0);
         onsets.retain(|(code, node), onset| {
             let remains = faults.iter().any(|it| (it.code, it.node) == (*code, *node));
             if !remains && onset.logged.is_some() {
@@ -122,7 +116,7 @@ impl Api {
 pub(in crate::api) async fn worth_an_alert(api: &Api) -> Result<Vec<PersistentFault>, Failure> {
     let mut all = collect(api, backup::OVERDUE.as_secs()).await?;
     all.dedup_by_key(|it| (it.code, it.node));
-    let onsets = api.faults.onsets.lock();
+    let onsets = lock(&api.faults.onsets.0);
     let uptime_ms = wall_ms().saturating_sub(api.started_ms);
     let lasting = all.into_iter().filter_map(|fault| {
         let onset = onsets.get(&(fault.code, fault.node))?;
