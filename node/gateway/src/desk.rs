@@ -4,31 +4,39 @@
 //! against the park. A signed event stays in the outbox until it has an outcome.
 
 use crate::board::{ProblemBoard, Subject};
-use crate::clock::{Agreement, ParkClock, TOLERANCE_S};
+use crate::clock::{Agreement, ParkClock};
 use crate::counter::ended;
 use crate::meter::ledger::View;
 use crate::meter::{Meter, MeterError, Registration, lock};
-pub(crate) use crate::nodes::Nodes;
+use crate::nodes::Nodes;
 use crate::notice::Notices;
+use anyhow::Context as _;
 use std::collections::BTreeSet;
-use std::fmt;
+use std::fs;
 use std::path::PathBuf;
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use wattle_client::api::HELD_NOTICE;
 use wattle_client::api::{ItemOutcome, Status};
-use wattle_client::clock::ClockSettings;
 use wattle_client::outbox::OutboxError;
 use wattle_client::roster::Roster;
 use wattle_client::sender::SendError;
-use wattle_client::{Client, ClientError, Credentials, Outbox, Sender};
+use wattle_client::{Client, ClientError, Credentials, Outbox, Sender, Trust, durable};
 use wattle_formats::event::{Action, Reading};
+use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::limits::ITEMS_MAX;
 use wattle_formats::registration::MeterKind;
 use wattle_formats::registration::{MeterId, Metering};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 
+/// How often the park is tried while something waits, in park time.
+const RETRY_MS: u64 = 30_000;
+/// The same while the clock is unverified.
+const CLOCK_RETRY_MS: u64 = 3_000;
+/// How often the park is asked for its genesis before the first contact.
+const FIRST_CONTACT: Duration = Duration::from_secs(10);
 /// How long to wait for an event's outcome. The park may still record it afterward.
 const OUTCOME_TIMEOUT: Duration = Duration::from_secs(10);
 /// Intervals that are fetched on each side of the queued readings.
@@ -42,11 +50,13 @@ const REGISTRY_RETRY: Duration = Duration::from_secs(10);
 
 /// Handles all communication with the park.
 #[derive(Debug)]
-pub(crate) struct Uplink {
+struct Uplink {
     nodes: Nodes,
     client: Client,
-    /// The learned addresses, and the directory that keeps them.
-    roster: Option<(Roster, PathBuf)>,
+    /// The learned addresses.
+    roster: Roster,
+    /// The directory that keeps them.
+    folder: PathBuf,
     outbox: Outbox,
     meters: Vec<Arc<Mutex<Meter>>>,
     /// Replaced devices, whose queues are delivered once.
@@ -89,26 +99,11 @@ pub(crate) enum UplinkError {
     )]
     Held(Reading),
     /// The park recorded the event, but rejected a reading in it.
-    #[error(transparent)]
-    Refused(#[from] RejectedReading),
-}
-
-/// A reading that the park rejected.
-#[derive(Debug, thiserror::Error)]
-pub(crate) struct RejectedReading {
-    reading: Reading,
-    outcome: ItemOutcome,
-}
-
-impl fmt::Display for RejectedReading {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let RejectedReading { reading, outcome } = self;
-        write!(
-            formatter,
-            "reading {} at the end of interval {} was rejected, {} ({}): {}",
-            reading.register, reading.interval, outcome.name, outcome.code, outcome.sentence
-        )
-    }
+    #[error(
+        "reading {} at the end of interval {} was rejected, {} ({}): {}",
+        .0.register, .0.interval, .1.name, .1.code, .1.sentence
+    )]
+    Refused(Reading, ItemOutcome),
 }
 
 impl UplinkError {
@@ -122,64 +117,104 @@ impl UplinkError {
     }
 }
 
-impl Uplink {
-    /// A desk for some meters of a park.
-    ///
-    /// # Errors
-    /// If a node URL is invalid.
-    pub(crate) fn new(
-        nodes: Nodes,
-        (outbox, clock): (Outbox, ClockSettings),
-        meters: Vec<Arc<Mutex<Meter>>>,
-        board: Arc<ProblemBoard>,
-    ) -> Result<Uplink, ClientError> {
-        Ok(Uplink {
+/// The inputs of the thread that submits readings to the park.
+pub(crate) struct Submitter {
+    pub(crate) nodes: Vec<String>,
+    pub(crate) ca: Option<Trust>,
+    pub(crate) folder: PathBuf,
+    pub(crate) outbox: Outbox,
+    pub(crate) meters: Vec<Arc<Mutex<Meter>>>,
+    pub(crate) retired: Vec<Meter>,
+    pub(crate) clock: Arc<ParkClock>,
+    pub(crate) board: Arc<ProblemBoard>,
+}
+
+impl Submitter {
+    /// Runs until all readers have dropped the wake-up channel.
+    pub(crate) fn work(self, bell: &Receiver<()>) -> anyhow::Result<()> {
+        let Some(park) = self.load_genesis(bell)? else {
+            return Ok(());
+        };
+        let roster = Roster::read(&self.folder);
+        let nodes = Nodes {
+            urls: roster.replace_in(&self.nodes, &Roster::default()),
+            trust: self
+                .ca
+                .unwrap_or_else(|| Trust::of_park(&park).stored_in(&self.folder)),
+            park: park.park(),
+        };
+        let mut uplink = Uplink {
             client: nodes.client(&nodes.urls)?,
             nodes,
-            outbox,
-            meters,
-            retired: Vec::new(),
-            board,
-            clock: Arc::new(ParkClock::new(clock, TOLERANCE_S)),
+            roster,
+            folder: self.folder,
+            outbox: self.outbox,
+            meters: self.meters,
+            retired: self.retired.into_iter().map(Mutex::new).collect(),
+            board: self.board,
+            clock: self.clock.clone(),
             refreshed: None,
-            roster: None,
             notices: Notices::default(),
-        })
-    }
-
-    /// Uses the clock that the readers use.
-    pub(crate) fn with_clock(self, clock: Arc<ParkClock>) -> Uplink {
-        Uplink { clock, ..self }
-    }
-
-    pub(crate) fn with_retired(self, retired: Vec<Meter>) -> Uplink {
-        let retired = retired.into_iter().map(Mutex::new).collect();
-        Uplink { retired, ..self }
-    }
-
-    /// Learns where the nodes are, and keeps that in a directory.
-    pub(crate) fn with_roster(self, roster: Roster, directory: PathBuf) -> Uplink {
-        Uplink {
-            roster: Some((roster, directory)),
-            ..self
+        };
+        loop {
+            uplink.round();
+            let is_verified = self.clock.moment().agreement == Agreement::Agrees;
+            let retry = self.clock.real_duration(if is_verified {
+                RETRY_MS
+            } else {
+                CLOCK_RETRY_MS
+            });
+            let retry = retry.max(Duration::from_secs(1));
+            match bell.recv_timeout(retry) {
+                Err(RecvTimeoutError::Disconnected) => return Ok(()),
+                // Coalesce simultaneous wake-ups from several readers.
+                _ => while bell.try_recv().is_ok() {},
+            }
         }
     }
 
+    /// The stored genesis. On first contact, the responding node's genesis is trusted and stored.
+    fn load_genesis(&self, bell: &Receiver<()>) -> anyhow::Result<Option<Genesis>> {
+        let file = self.folder.join("genesis");
+        let client = Client::new(&self.nodes)?.with_trust(self.ca.clone().unwrap_or_default());
+        loop {
+            if file.exists() {
+                let genesis = Genesis::parse(&fs::read(&file)?);
+                let name = file.display();
+                return Ok(Some(genesis.with_context(|| {
+                    format!("{name} is not a valid genesis file; copy it from a node")
+                })?));
+            }
+            match client.discover() {
+                Ok(genesis) => durable::create(&file, genesis.signed())?,
+                Err(error) => {
+                    let now = self.clock.now();
+                    self.board.put(Subject::Park, now, Err(error));
+                    if bell.recv_timeout(FIRST_CONTACT) == Err(RecvTimeoutError::Disconnected) {
+                        return Ok(None);
+                    }
+                }
+            }
+        }
+    }
+}
+
+impl Uplink {
+    /// Learns where the nodes are, and keeps that in the directory.
     fn learn_addresses(&mut self) -> Result<(), ClientError> {
-        if let Some((roster, directory)) = &mut self.roster
-            && let Some(new) = roster.updated(&self.client)
-        {
-            if let Err(error) = new.write(directory) {
+        if let Some(new) = self.roster.updated(&self.client) {
+            if let Err(error) = new.write(&self.folder) {
                 tracing::warn!(%error, "cannot save the nodes' addresses");
             }
-            self.nodes.urls = new.replace_in(&self.nodes.urls, roster);
-            (*roster, self.client) = (new, self.nodes.client(&self.nodes.urls)?);
+            self.nodes.urls = new.replace_in(&self.nodes.urls, &self.roster);
+            self.client = self.nodes.client(&self.nodes.urls)?;
+            self.roster = new;
         }
         Ok(())
     }
 
     /// Sends what can be sent now.
-    pub(crate) fn round(&mut self) {
+    fn round(&mut self) {
         let result = self.serve_all();
         let now = self.clock.now();
         let is_outage = result.is_err();
@@ -405,13 +440,7 @@ impl Uplink {
                 .map(|(reading, outcome)| (reading, outcome.code));
             lock(meter).record_outcome(codes, &view, now);
             if let Some((reading, outcome)) = outcomes.find(|(_, outcome)| !outcome.is_accepted()) {
-                problem = Some(
-                    RejectedReading {
-                        reading,
-                        outcome: outcome.clone(),
-                    }
-                    .into(),
-                );
+                problem = Some(UplinkError::Refused(reading, outcome.clone()));
             }
         }
         let reads = lock(meter).open_reads();
@@ -430,7 +459,7 @@ impl Uplink {
                     .into_iter()
                     .find(|item| !item.is_accepted());
                 problem =
-                    problem.or(rejected.map(|outcome| RejectedReading { reading, outcome }.into()));
+                    problem.or(rejected.map(|outcome| UplinkError::Refused(reading, outcome)));
             }
             lock(meter).close_read(interval);
         }

@@ -1,39 +1,29 @@
 //! The running gateway: one task per bus, one thread for the park, and the health endpoints.
 
 use crate::battery::{Battery, BatteryConfig, LatestResponse, unreleased};
-use crate::board::{ProblemBoard, Subject};
-use crate::clock::{Agreement, ParkClock};
+use crate::board::ProblemBoard;
+use crate::clock::ParkClock;
 use crate::config::{Config, DeviceConfig};
 use crate::control;
-use crate::desk::Uplink;
+use crate::desk::Submitter;
 use crate::health::{self, Health};
 use crate::meter::{Meter, retired};
-use crate::nodes::Nodes;
 use crate::reader::{DeviceObservations, Reader, bus};
 use anyhow::{Context as _, anyhow, bail};
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io;
 use std::net::SocketAddr;
-use std::path::PathBuf;
-use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
+use std::sync::mpsc::{self, Sender};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
-use wattle_client::roster::Roster;
-use wattle_client::{Client, Outbox, Trust, durable, keyfile};
-use wattle_formats::genesis::Genesis;
+use wattle_client::{Outbox, durable, keyfile};
 use wattle_formats::registration::MeterId;
 use wattle_words::shown;
 
-/// How often the park is tried while something waits, in park time.
-const RETRY_MS: u64 = 30_000;
-/// The same while the clock is unverified.
-const CLOCK_RETRY_MS: u64 = 3_000;
-/// How often the park is asked for its genesis before the first contact.
-const FIRST_CONTACT: Duration = Duration::from_secs(10);
 /// How long shutdown waits for batteries to be released.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(30);
 /// Locked while a gateway runs, because two of them could sign conflicting readings.
@@ -256,84 +246,5 @@ impl Gateway {
             });
         }
         Ok((readers, batteries))
-    }
-}
-
-/// The inputs of the thread that submits readings to the park.
-struct Submitter {
-    nodes: Vec<String>,
-    ca: Option<Trust>,
-    folder: PathBuf,
-    outbox: Outbox,
-    meters: Vec<Arc<Mutex<Meter>>>,
-    retired: Vec<Meter>,
-    clock: Arc<ParkClock>,
-    board: Arc<ProblemBoard>,
-}
-
-impl Submitter {
-    /// Runs until all readers have dropped the wake-up channel.
-    fn work(self, bell: &Receiver<()>) -> anyhow::Result<()> {
-        let Some(park) = self.load_genesis(bell)? else {
-            return Ok(());
-        };
-        let roster = Roster::read(&self.folder);
-        let nodes = Nodes {
-            urls: roster.replace_in(&self.nodes, &Roster::default()),
-            trust: self
-                .ca
-                .unwrap_or_else(|| Trust::of_park(&park).stored_in(&self.folder)),
-            park: park.park(),
-        };
-        let uplink = Uplink::new(
-            nodes,
-            (self.outbox, self.clock.settings),
-            self.meters,
-            self.board,
-        )?;
-        let mut uplink = uplink
-            .with_clock(self.clock.clone())
-            .with_retired(self.retired)
-            .with_roster(roster, self.folder);
-        loop {
-            uplink.round();
-            let is_verified = self.clock.moment().agreement == Agreement::Agrees;
-            let retry = self.clock.real_duration(if is_verified {
-                RETRY_MS
-            } else {
-                CLOCK_RETRY_MS
-            });
-            let retry = retry.max(Duration::from_secs(1));
-            match bell.recv_timeout(retry) {
-                Err(RecvTimeoutError::Disconnected) => return Ok(()),
-                // Coalesce simultaneous wake-ups from several readers.
-                _ => while bell.try_recv().is_ok() {},
-            }
-        }
-    }
-
-    /// The stored genesis. On first contact, the responding node's genesis is trusted and stored.
-    fn load_genesis(&self, bell: &Receiver<()>) -> anyhow::Result<Option<Genesis>> {
-        let file = self.folder.join("genesis");
-        let client = Client::new(&self.nodes)?.with_trust(self.ca.clone().unwrap_or_default());
-        loop {
-            if file.exists() {
-                let genesis = Genesis::parse(&fs::read(&file)?);
-                let name = file.display();
-                return Ok(Some(genesis.with_context(|| {
-                    format!("{name} is not a valid genesis file; copy it from a node")
-                })?));
-            }
-            match client.discover() {
-                Ok(genesis) => durable::create(&file, genesis.signed())?,
-                Err(error) => {
-                    let now = self.clock.now();
-                    self.board.put(Subject::Park, now, Err(error));
-                    if bell.recv_timeout(FIRST_CONTACT) == Err(RecvTimeoutError::Disconnected) {
-                        return Ok(None);
-                    }
-                }
-            }
-        }
     }
 }
