@@ -9,11 +9,12 @@ mod response;
 
 pub(crate) use controller::{Controller, unreleased};
 
+use crate::meter::lock;
 use crate::power::control::GridPower;
 use crate::reader::DeviceResponse;
 use serde::Deserialize;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, timeout};
@@ -172,7 +173,7 @@ impl Battery {
     }
 
     fn status(&self) -> MutexGuard<'_, Status> {
-        self.status.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.status)
     }
 
     pub(crate) fn state(&self) -> BatteryState {
@@ -294,10 +295,7 @@ impl Battery {
 }
 
 fn last(latest: &LatestResponse) -> Option<DeviceResponse> {
-    latest
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner)
-        .clone()
+    lock(latest).clone()
 }
 
 #[cfg(test)]

@@ -1,9 +1,10 @@
 //! The gateway's current problems, for the building's operator. Each change is logged once.
 
+use crate::meter::lock;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 use wattle_client::api::HELD_NOTICE;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::Timestamp;
@@ -95,15 +96,10 @@ impl ProblemBoard {
         }
     }
 
-    /// Records a subject's problem, or clears it if `found` is `Ok`.
-    pub(crate) fn put<E: fmt::Display>(
-        &self,
-        subject: Subject,
-        now: Timestamp,
-        found: Result<(), E>,
-    ) {
-        let mut troubles = self.lock_problems();
-        let Err(error) = found else {
+    /// Raises or clears a subject's problem.
+    pub(crate) fn set(&self, subject: Subject, now: Timestamp, problem: Option<impl fmt::Display>) {
+        let mut troubles = lock(&self.troubles);
+        let Some(error) = problem else {
             if troubles.remove(&subject).is_some() {
                 tracing::info!(%subject, "recovered");
             }
@@ -124,14 +120,9 @@ impl ProblemBoard {
         troubles.insert(subject, problem);
     }
 
-    /// Raises or clears a problem.
-    pub(crate) fn set(&self, subject: Subject, now: Timestamp, problem: Option<impl fmt::Display>) {
-        self.put(subject, now, problem.map_or(Ok(()), Err));
-    }
-
     /// All current problems.
     pub(crate) fn all(&self) -> Vec<ActiveProblem> {
-        self.lock_problems().values().cloned().collect()
+        lock(&self.troubles).values().cloned().collect()
     }
 
     /// The messages of the problems that affect a meter or its device. An outage comes first, and
@@ -148,7 +139,7 @@ impl ProblemBoard {
             Subject::GatewayClock => true,
             Subject::Park | Subject::Release(_) | Subject::Battery(_) => false,
         };
-        let troubles = self.lock_problems();
+        let troubles = lock(&self.troubles);
         let own = troubles.values().filter(|one| is_about(&one.subject));
         let (outages, mut others): (Vec<_>, Vec<_>) =
             own.partition(|one| matches!(one.subject, Subject::Outage { .. }));
@@ -156,10 +147,6 @@ impl ProblemBoard {
         others.retain(|one| outages.is_empty() || one.text.contains(HELD_NOTICE));
         let listed = outages.into_iter().take(1).chain(others);
         listed.map(|one| one.text.clone()).collect()
-    }
-
-    fn lock_problems(&self) -> MutexGuard<'_, BTreeMap<Subject, ActiveProblem>> {
-        self.troubles.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

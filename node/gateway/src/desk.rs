@@ -189,7 +189,7 @@ impl Submitter {
                 Ok(genesis) => durable::create(&file, genesis.signed())?,
                 Err(error) => {
                     let now = self.clock.now();
-                    self.board.put(Subject::Park, now, Err(error));
+                    self.board.set(Subject::Park, now, Some(error));
                     if bell.recv_timeout(FIRST_CONTACT) == Err(RecvTimeoutError::Disconnected) {
                         return Ok(None);
                     }
@@ -218,7 +218,7 @@ impl Uplink {
         let result = self.serve_all();
         let now = self.clock.now();
         let is_outage = result.is_err();
-        self.board.put(Subject::Park, now, result);
+        self.board.set(Subject::Park, now, result.err());
         if !is_outage {
             self.notices
                 .publish(&self.nodes, &self.meters, &self.board, now);
@@ -270,7 +270,9 @@ impl Uplink {
             match result {
                 Err(error) if error.is_outage() => return Err(error),
                 Ok(()) if meter.rejected_at().is_some() => {}
-                result => self.board.put(Subject::Refused(meter.id()), now.at, result),
+                result => self
+                    .board
+                    .set(Subject::Refused(meter.id()), now.at, result.err()),
             }
             let advice = meter.kept.opening_command(meter.id()).map(|command| {
                 format!("the registered value is not the one at the meter's start; run: {command}")

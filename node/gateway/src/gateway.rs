@@ -8,7 +8,7 @@ use crate::control;
 use crate::desk::Submitter;
 use crate::health::{self, Health};
 use crate::meter::{Meter, retired};
-use crate::reader::{DeviceObservations, Reader, bus};
+use crate::reader::{DeviceObservations, Reader, bus, subscription};
 use anyhow::{Context as _, anyhow, bail};
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -117,12 +117,16 @@ impl Gateway {
         let board = Arc::new(ProblemBoard::connecting(clock.now()));
         let outbox = Outbox::open(&self.config.data_dir.join("outbox"))?;
         let (bell, heard) = mpsc::channel();
-        let mut health = Health::new(&board, self.meters.values().cloned(), self.config.clock);
         let (readers, batteries) = self.readers(&clock, &board, &bell)?;
         let configured = &readers[..self.config.devices.len()];
-        for reader in configured {
-            health.add_device(&reader.config, reader.shown.clone());
-        }
+        let device = |reader: &Reader| (reader.config.clone(), reader.shown.clone());
+        let health = Health {
+            board: board.clone(),
+            meters: self.meters.values().cloned().collect(),
+            devices: configured.iter().map(device).collect(),
+            batteries: batteries.clone(),
+            clock: self.config.clock,
+        };
         let mut tasks = JoinSet::new();
         let offered = &batteries[..configured
             .iter()
@@ -141,7 +145,7 @@ impl Gateway {
         for reader in readers {
             match reader.address.bus() {
                 Some(bus) => buses.entry(bus).or_default().push(reader),
-                None => drop(tasks.spawn(reader.run())),
+                None => drop(tasks.spawn(subscription::run(reader))),
             }
         }
         for readers in buses.into_values() {
@@ -160,7 +164,6 @@ impl Gateway {
         };
         let mut desk = JoinSet::new();
         desk.spawn_blocking(move || office.work(&heard));
-        health.add_batteries(&batteries);
         let result = tokio::select! {
             () = stop => Ok(()),
             served = health::serve(self.listener, health) => {
@@ -232,7 +235,6 @@ impl Gateway {
             readers.push(Reader {
                 address: config.address(),
                 profiles: profiles.clone(),
-                every: config.every(),
                 meters: config.meters.iter().map(meter).collect(),
                 board: board.clone(),
                 shown,

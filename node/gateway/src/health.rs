@@ -1,6 +1,6 @@
 //! The gateway's HTTP endpoints: `/livez`, `/readyz`, `/status` and `/metrics`.
 
-use crate::battery::Battery;
+use crate::battery::{Battery, LatestResponse};
 use crate::board::{ActiveProblem, ProblemBoard, Subject};
 use crate::config::DeviceConfig;
 use crate::meter::{Meter, lock};
@@ -16,7 +16,7 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use tokio::net::TcpListener;
 use wattle_client::battery::BatteryState;
 use wattle_client::clock::{ClockSettings, wall_ms};
@@ -27,18 +27,11 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 /// The state behind the endpoints.
 #[derive(Debug, Clone)]
 pub(crate) struct Health {
-    board: Arc<ProblemBoard>,
-    meters: Vec<Arc<Mutex<Meter>>>,
-    devices: Vec<DeviceHealth>,
-    batteries: Vec<Arc<Battery>>,
-    clock: ClockSettings,
-}
-
-#[derive(Debug, Clone)]
-struct DeviceHealth {
-    at: String,
-    meters: BTreeMap<Direction, u32>,
-    shown: Arc<Mutex<Option<DeviceResponse>>>,
+    pub(crate) board: Arc<ProblemBoard>,
+    pub(crate) meters: Vec<Arc<Mutex<Meter>>>,
+    pub(crate) devices: Vec<(DeviceConfig, LatestResponse)>,
+    pub(crate) batteries: Vec<Arc<Battery>>,
+    pub(crate) clock: ClockSettings,
 }
 
 /// `GET /status`.
@@ -87,45 +80,11 @@ pub struct MeterStatus {
 }
 
 impl Health {
-    pub(crate) fn new(
-        board: &Arc<ProblemBoard>,
-        meters: impl Iterator<Item = Arc<Mutex<Meter>>>,
-        clock: ClockSettings,
-    ) -> Health {
-        Health {
-            board: board.clone(),
-            meters: meters.collect(),
-            devices: Vec::new(),
-            batteries: Vec::new(),
-            clock,
-        }
-    }
-
-    pub(crate) fn add_device(
-        &mut self,
-        device: &DeviceConfig,
-        shown: Arc<Mutex<Option<DeviceResponse>>>,
-    ) {
-        self.devices.push(DeviceHealth {
-            at: device.at.clone(),
-            meters: device.meters.clone(),
-            shown,
-        });
-    }
-
-    pub(crate) fn add_batteries(&mut self, batteries: &[Arc<Battery>]) {
-        self.batteries.extend_from_slice(batteries);
-    }
-
     fn status(&self) -> Status {
-        let devices = self.devices.iter().map(|device| DeviceStatus {
+        let devices = self.devices.iter().map(|(device, shown)| DeviceStatus {
             at: device.at.clone(),
             meters: device.meters.clone(),
-            shown: device
-                .shown
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .clone(),
+            shown: lock(shown).clone(),
         });
         let meters = self.meters.iter().map(|meter| {
             let meter = lock(meter);

@@ -267,8 +267,6 @@ pub enum MeterError {
         known: String,
         /// The responding device's serial number.
         there: String,
-        /// The meter's state file.
-        file: PathBuf,
     },
     /// The file cannot be used.
     #[error("cannot access {}: {source}; check the directory's permissions and free disk space", file.display())]
@@ -426,7 +424,6 @@ impl Meter {
             return Err(MeterError::Exchanged {
                 known: known.clone(),
                 there: serial.to_owned(),
-                file: self.file.clone(),
             });
         }
         let rated_w = self.kept.registration.map(|known| known.secondary_w());
@@ -586,7 +583,7 @@ impl Meter {
     }
 }
 
-/// Locks a shared meter. A panic in another task ends the gateway anyway.
-pub(crate) fn lock(meter: &Mutex<Meter>) -> MutexGuard<'_, Meter> {
-    meter.lock().unwrap_or_else(PoisonError::into_inner)
+/// Locks a shared value. A panic in another task ends the gateway anyway.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

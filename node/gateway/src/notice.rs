@@ -84,11 +84,7 @@ fn send_notice(
 /// Joins problems into one line without control characters, truncated to the nodes' limit.
 fn notice(troubles: &[String]) -> String {
     let text = troubles.join("; ").replace(char::is_control, " ");
-    let mut end = text.len().min(NOTICE_BYTES_MAX);
-    while !text.is_char_boundary(end) {
-        end -= 1;
-    }
-    text[..end].to_owned()
+    text[..text.floor_char_boundary(NOTICE_BYTES_MAX)].to_owned()
 }
 
 #[cfg(test)]

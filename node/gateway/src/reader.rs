@@ -4,7 +4,7 @@
 
 pub(crate) mod bus;
 mod station;
-mod subscription;
+pub(crate) mod subscription;
 
 use crate::battery::Controller;
 use crate::board::{ProblemBoard, Subject};
@@ -17,8 +17,8 @@ use crate::power::own_power;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::mpsc::Sender;
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::{Arc, Mutex};
+use std::time::Instant;
 use wattle_devices::{DeviceAddress, DeviceError, Direction, Profiles, Register, Snapshot};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::samples::is_daylight;
@@ -34,8 +34,6 @@ pub(crate) struct Reader {
     pub address: DeviceAddress,
     /// The available profiles.
     pub profiles: Arc<Profiles>,
-    /// How often it is read, in park time.
-    pub every: Duration,
     /// The meter for each of its energy registers.
     pub meters: Vec<(Direction, Arc<Mutex<Meter>>)>,
     /// Where problems are reported.
@@ -105,14 +103,6 @@ enum ReaderProblem {
 }
 
 impl Reader {
-    /// Reads this device alone, forever.
-    pub(crate) async fn run(self) {
-        match self.address.bus() {
-            Some(_) => bus::run(vec![self]).await,
-            None => subscription::run(self).await,
-        }
-    }
-
     fn report(&self, problem: Option<impl std::fmt::Display>) {
         self.board.set(
             Subject::Device(self.config.at.clone()),
@@ -264,7 +254,7 @@ impl Reader {
             grid,
             snapshot,
         };
-        *self.shown.lock().unwrap_or_else(PoisonError::into_inner) = Some(response);
+        *lock(&self.shown) = Some(response);
     }
 
     fn grid_power(&mut self, snapshot: &Snapshot, now: Timestamp) -> Option<GridPower> {

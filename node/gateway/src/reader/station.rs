@@ -163,7 +163,7 @@ impl Station {
     }
 
     fn background(&self, now: Timestamp) -> Vec<(Timestamp, Task)> {
-        let mut every_ms = self.reader.every.as_secs() * 1_000;
+        let mut every_ms = self.reader.config.every().as_secs() * 1_000;
         if self.is_controlled() {
             every_ms = every_ms.min(CONTROL_POLL_MS);
         } else if self.reader.meters.is_empty() {

@@ -31,7 +31,7 @@ const REPORT_MAX_MS: u64 = 960_000;
 /// The latest message for each total, and when it arrived.
 type LatestTotals = BTreeMap<Direction, (Register, ClockReading)>;
 
-pub(super) async fn run(mut reader: Reader) {
+pub(crate) async fn run(mut reader: Reader) {
     reader.report(Some("no message has arrived yet"));
     let mut device = loop {
         reader.audit(reader.time.now());
