@@ -61,20 +61,6 @@ pub(crate) struct Meter {
     readings: u32,
 }
 
-/// Why a request failed.
-enum Failure {
-    /// The meter has no such value.
-    Absent(String),
-    /// Anything else.
-    Trouble(DeviceError),
-}
-
-impl From<DeviceError> for Failure {
-    fn from(error: DeviceError) -> Failure {
-        Failure::Trouble(error)
-    }
-}
-
 impl Meter {
     /// Creates the driver without contacting the meter.
     pub(crate) fn new(place: ParsedAddress, zone_s: i64) -> Meter {
@@ -98,8 +84,7 @@ impl Meter {
             return Ok(());
         }
         let before = std::mem::replace(&mut self.number, ANY);
-        let answer = self.ask(READ_ADDRESS, &[]).await;
-        self.number = answer.map_err(|failure| self.device_error(failure))?.meter;
+        self.number = self.ask(READ_ADDRESS, &[]).await?.meter;
         if number_text(&self.number).is_none() {
             return Err(self.unexpected_response(tr!("the meter address is not numeric")));
         }
@@ -128,8 +113,8 @@ impl Meter {
             }
             match self.value(item, 4).await {
                 Ok(total) => snapshot.registers.push(self.register(direction, &total)?),
-                Err(Failure::Absent(_)) if !snapshot.registers.is_empty() => continue,
-                Err(failure) => return Err(self.device_error(failure)),
+                Err(DeviceError::Refused { .. }) if !snapshot.registers.is_empty() => continue,
+                Err(error) => return Err(error),
             }
             self.missing.retain(|missing| *missing != item);
         }
@@ -157,8 +142,7 @@ impl Meter {
             },
             ..Snapshot::default()
         };
-        let forward = self.value(FORWARD, 4).await;
-        let forward = forward.map_err(|failure| self.device_error(failure))?;
+        let forward = self.value(FORWARD, 4).await?;
         let reverse = self.optional(REVERSE, 4).await?;
         let totals = [
             (Direction::Import, Some(forward), FROZEN_FORWARD),
@@ -248,14 +232,13 @@ impl Meter {
         }
         let value = match self.value(item, least).await {
             Ok(value) => Some(value),
-            Err(Failure::Absent(_)) => None,
-            Err(Failure::Trouble(DeviceError::Silent { .. })) => {
+            Err(DeviceError::Refused { .. }) => None,
+            Err(DeviceError::Silent { .. }) => {
                 // Read a mandatory item to distinguish a missing item from an offline meter.
-                let total = self.value(FORWARD, 4).await;
-                total.map_err(|failure| self.device_error(failure))?;
+                self.value(FORWARD, 4).await?;
                 None
             }
-            Err(Failure::Trouble(error)) => return Err(error),
+            Err(error) => return Err(error),
         };
         if value.is_none() {
             self.missing.push(item);
@@ -264,7 +247,7 @@ impl Meter {
     }
 
     /// Reads a data item of at least `least` bytes.
-    async fn value(&mut self, item: u32, least: usize) -> Result<Vec<u8>, Failure> {
+    async fn value(&mut self, item: u32, least: usize) -> Result<Vec<u8>, DeviceError> {
         self.query(item, &[], least).await
     }
 
@@ -274,7 +257,7 @@ impl Meter {
         item: u32,
         arguments: &[u8],
         least: usize,
-    ) -> Result<Vec<u8>, Failure> {
+    ) -> Result<Vec<u8>, DeviceError> {
         let name = item.to_le_bytes();
         let mut answer = self.ask(READ, &[&name, arguments].concat()).await?;
         let mut value = answer.data.split_off(name.len());
@@ -282,12 +265,10 @@ impl Meter {
         while answer.control & CONTINUATION_BIT != 0 {
             frames += 1;
             if frames > FRAMES_MAX {
-                return Err(self
-                    .unexpected_response(tr!(
-                        "data item {item} has too many continuation frames",
-                        item = format!("{item:08X}")
-                    ))
-                    .into());
+                return Err(self.unexpected_response(tr!(
+                    "data item {item} has too many continuation frames",
+                    item = format!("{item:08X}")
+                )));
             }
             answer = self
                 .ask(READ_CONTINUATION, &[&name[..], &[frames]].concat())
@@ -299,25 +280,27 @@ impl Meter {
         if value.len() >= least {
             Ok(value)
         } else {
-            Err(self
-                .unexpected_response(tr!(
-                    "data item {item} has an unexpected length of {} bytes",
-                    value.len(),
-                    item = format!("{item:08X}")
-                ))
-                .into())
+            Err(self.unexpected_response(tr!(
+                "data item {item} has an unexpected length of {} bytes",
+                value.len(),
+                item = format!("{item:08X}")
+            )))
         }
     }
 
     /// Sends a request with retries. A read response's data starts with the data identifier.
-    async fn ask(&mut self, control: u8, data: &[u8]) -> Result<Frame, Failure> {
+    async fn ask(&mut self, control: u8, data: &[u8]) -> Result<Frame, DeviceError> {
         let mut tried = 0;
         loop {
             tried += 1;
             let error = match self.exchange(control, data).await {
                 Ok(answer) if answer.control & REFUSED != 0 => {
                     let reason = answer.data.first().copied().unwrap_or_default();
-                    return Err(Failure::Absent(refusal(reason)));
+                    return Err(DeviceError::Refused {
+                        at: self.place.at.clone(),
+                        what: tr!("the request"),
+                        reason: refusal(reason),
+                    });
                 }
                 Ok(answer) => return Ok(answer),
                 Err(error) => error,
@@ -327,7 +310,7 @@ impl Meter {
             }
             if self.manners.is_exhausted(tried, tried) {
                 self.stream = None;
-                return Err(error.into());
+                return Err(error);
             }
             tokio::time::sleep(self.manners.pause * tried).await;
         }
@@ -397,17 +380,6 @@ impl Meter {
     fn unexpected_response(&self, reason: String) -> DeviceError {
         let at = self.place.at.clone();
         DeviceError::Odd { at, reason }
-    }
-
-    fn device_error(&self, failure: Failure) -> DeviceError {
-        match failure {
-            Failure::Trouble(error) => error,
-            Failure::Absent(reason) => DeviceError::Refused {
-                at: self.place.at.clone(),
-                what: tr!("the request"),
-                reason,
-            },
-        }
     }
 }
 

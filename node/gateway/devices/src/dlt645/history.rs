@@ -2,7 +2,7 @@
 
 use wattle_market::units::WattHours;
 
-use super::{FORWARD, FROZEN, Failure, Meter, STEP_WH, data};
+use super::{FORWARD, FROZEN, Meter, STEP_WH, data};
 use crate::error::DeviceError;
 use crate::snapshot::{BillingRegisters, Direction};
 
@@ -148,10 +148,9 @@ impl Meter {
         }
         match self.query(item, arguments, 0).await {
             Ok(value) => return Ok(value),
-            Err(Failure::Absent(_)) => {}
-            Err(Failure::Trouble(_)) => {
-                let alive = self.value(FORWARD, 4).await;
-                alive.map_err(|failure| self.device_error(failure))?;
+            Err(DeviceError::Refused { .. }) => {}
+            Err(_) => {
+                self.value(FORWARD, 4).await?;
                 self.missing.push(item);
             }
         }
