@@ -109,6 +109,14 @@ impl DeviceAddress {
     }
 }
 
+impl ParsedAddress {
+    /// The error for an invalid response from this device.
+    pub(crate) fn unexpected(&self, reason: String) -> DeviceError {
+        let at = self.at.clone();
+        DeviceError::Odd { at, reason }
+    }
+}
+
 impl fmt::Display for DeviceAddress {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.at)

@@ -86,7 +86,9 @@ impl Meter {
         let before = std::mem::replace(&mut self.number, ANY);
         self.number = self.ask(READ_ADDRESS, &[]).await?.meter;
         if number_text(&self.number).is_none() {
-            return Err(self.unexpected_response(tr!("the meter address is not numeric")));
+            return Err(self
+                .place
+                .unexpected(tr!("the meter address is not numeric")));
         }
         if self.number != before {
             self.missing.clear();
@@ -168,8 +170,8 @@ impl Meter {
         }
         if let Some(power) = self.optional(POWER, 3).await? {
             // Ten-thousandths of a kilowatt.
-            let power = data::signed_digits(&power[..3])
-                .map_err(|reason| self.unexpected_response(reason))?;
+            let power =
+                data::signed_digits(&power[..3]).map_err(|reason| self.place.unexpected(reason))?;
             snapshot.power_w = Some(power / 10);
         }
         snapshot.clock = self.clock().await?;
@@ -220,7 +222,7 @@ impl Meter {
 
     fn energy(&self, total: &[u8]) -> Result<WattHours, DeviceError> {
         let hundredths =
-            data::digits(&total[..4]).map_err(|reason| self.unexpected_response(reason))?;
+            data::digits(&total[..4]).map_err(|reason| self.place.unexpected(reason))?;
         Ok(WattHours(hundredths * STEP_WH))
     }
 
@@ -265,7 +267,7 @@ impl Meter {
         while answer.control & CONTINUATION_BIT != 0 {
             frames += 1;
             if frames > FRAMES_MAX {
-                return Err(self.unexpected_response(tr!(
+                return Err(self.place.unexpected(tr!(
                     "data item {item} has too many continuation frames",
                     item = format!("{item:08X}")
                 )));
@@ -280,7 +282,7 @@ impl Meter {
         if value.len() >= least {
             Ok(value)
         } else {
-            Err(self.unexpected_response(tr!(
+            Err(self.place.unexpected(tr!(
                 "data item {item} has an unexpected length of {} bytes",
                 value.len(),
                 item = format!("{item:08X}")
@@ -320,15 +322,7 @@ impl Meter {
         let at = self.place.at.clone();
         let stream = match &mut self.stream {
             Some(stream) => stream,
-            none => {
-                let place = &self.place;
-                let opening = line::open(&place.line, place.speech, &place.options);
-                let stream = opening
-                    .await
-                    .map_err(|error| line::open_error(place, &error))?;
-                tokio::time::sleep(self.manners.settle).await;
-                none.insert(stream)
-            }
+            none => none.insert(line::open(&self.place, self.manners.settle).await?),
         };
         let request = Frame {
             meter: self.number,
@@ -375,11 +369,6 @@ impl Meter {
                 return Err(DeviceError::Odd { at, reason });
             }
         }
-    }
-
-    fn unexpected_response(&self, reason: String) -> DeviceError {
-        let at = self.place.at.clone();
-        DeviceError::Odd { at, reason }
     }
 }
 

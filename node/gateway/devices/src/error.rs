@@ -198,6 +198,16 @@ pub enum DeviceError {
     },
 }
 
+impl DeviceError {
+    /// The error for a profile that cannot be used.
+    pub(crate) fn profile(name: impl ToString, reason: impl ToString) -> DeviceError {
+        DeviceError::Profile {
+            name: name.to_string(),
+            reason: reason.to_string(),
+        }
+    }
+}
+
 /// Translates what a broker rejected.
 fn denied(what: &str) -> String {
     match what {

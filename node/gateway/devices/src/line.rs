@@ -97,7 +97,7 @@ pub(crate) fn line_lock(line: &Line) -> LineLock {
 }
 
 /// Explains why a line cannot be opened.
-pub(crate) fn open_error(place: &ParsedAddress, error: &io::Error) -> DeviceError {
+fn open_error(place: &ParsedAddress, error: &io::Error) -> DeviceError {
     let at = place.at.clone();
     let reason = error.to_string();
     match (&place.line, error.kind()) {
@@ -106,13 +106,21 @@ pub(crate) fn open_error(place: &ParsedAddress, error: &io::Error) -> DeviceErro
     }
 }
 
-/// Opens the line to a device.
+/// Opens the line to a device, and lets the device settle.
 pub(crate) async fn open(
-    line: &Line,
-    speech: WireProtocol,
-    options: &Options,
-) -> io::Result<DiscardingStream> {
-    let stream: Box<dyn Stream> = match line {
+    place: &ParsedAddress,
+    settle: Duration,
+) -> Result<DiscardingStream, DeviceError> {
+    let stream = connect(place)
+        .await
+        .map_err(|error| open_error(place, &error))?;
+    tokio::time::sleep(settle).await;
+    Ok(stream)
+}
+
+async fn connect(place: &ParsedAddress) -> io::Result<DiscardingStream> {
+    let options = &place.options;
+    let stream: Box<dyn Stream> = match &place.line {
         Line::Tcp { host, port } => {
             let limit = options.timeout.map_or(CONNECT, |limit| limit.min(CONNECT));
             let connecting = TcpStream::connect((host.as_str(), *port));
@@ -122,7 +130,7 @@ pub(crate) async fn open(
             stream.set_nodelay(true)?;
             Box::new(stream)
         }
-        Line::Serial { path } => Box::new(open_serial(path, speech, options)?),
+        Line::Serial { path } => Box::new(open_serial(path, place.speech, options)?),
     };
     Ok(DiscardingStream(stream))
 }

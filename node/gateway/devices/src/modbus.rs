@@ -246,10 +246,8 @@ impl Bus {
 }
 
 async fn connect(place: &ParsedAddress, manners: RequestTiming) -> Result<Context, Failure> {
-    let stream = line::open(&place.line, place.speech, &place.options)
-        .await
-        .map_err(|error| Failure::Broken(line::open_error(place, &error)))?;
-    tokio::time::sleep(manners.settle).await;
+    let stream = line::open(place, manners.settle).await;
+    let stream = stream.map_err(Failure::Broken)?;
     let stream = EchoFilter::new(stream, place.speech == WireProtocol::ModbusTcp);
     Ok(match place.speech {
         WireProtocol::ModbusTcp => tcp::attach(stream),

@@ -96,26 +96,6 @@ fn one() -> u32 {
 /// The largest absolute exponent in a scale factor register.
 const SCALE_EXPONENT_MAX: i16 = 10;
 
-/// A multiplier, as a fraction of integers.
-#[derive(Debug, Clone, Copy)]
-struct Factor {
-    times: i128,
-    by: i128,
-}
-
-impl Factor {
-    fn scale_integer(self, raw: i128) -> Option<i64> {
-        let scaled = raw.checked_mul(self.times)?.div_euclid(self.by);
-        i64::try_from(scaled).ok()
-    }
-
-    fn scale_float(self, raw: f64) -> Option<i64> {
-        let scaled = (raw * self.times as f64 / self.by as f64).round();
-        // Above 2^53 a float cannot represent every watt-hour.
-        (scaled.abs() < 9_007_199_254_740_992.0).then_some(scaled as i64)
-    }
-}
-
 impl Point {
     /// The runs of registers that the value needs: itself, its scale and its condition.
     pub(crate) fn needs(&self) -> impl Iterator<Item = (u16, u16)> + '_ {
@@ -188,7 +168,7 @@ impl Point {
     }
 
     /// The value, its step and its factor.
-    fn measure(&self, image: &Image, base: u16) -> Result<Option<(i64, i64, Factor)>, String> {
+    fn measure(&self, image: &Image, base: u16) -> Result<Option<(i64, i64, ScaleFactor)>, String> {
         if let Some(condition) = self.only_if {
             let words = image.words(base.wrapping_add(condition.at), 1);
             if words != Some(&[condition.is]) {
@@ -234,19 +214,19 @@ impl Point {
     }
 
     /// The combined multiplier, or `None` if the scale factor, and so the value, is not available.
-    fn factor(&self, image: &Image, base: u16) -> Result<Option<Factor>, String> {
+    fn factor(&self, image: &Image, base: u16) -> Result<Option<ScaleFactor>, String> {
         let ten = match self.scale {
             Some(scale) => ScaleFactor::read(image, base.wrapping_add(scale))?,
             None => Some(ScaleFactor::NONE),
         };
-        Ok(ten.map(|ten| Factor {
+        Ok(ten.map(|ten| ScaleFactor {
             times: i128::from(self.unit.size()) * ten.times,
             by: i128::from(self.gain.max(1)) * ten.by,
         }))
     }
 }
 
-/// A power of ten from a scale factor register, as a fraction of integers.
+/// A multiplier, such as the power of ten in a scale factor register, as a fraction of integers.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ScaleFactor {
     pub(crate) times: i128,
@@ -275,6 +255,17 @@ impl ScaleFactor {
             0.. => ScaleFactor { times: ten, by: 1 },
             _ => ScaleFactor { times: 1, by: ten },
         }))
+    }
+
+    fn scale_integer(self, raw: i128) -> Option<i64> {
+        let scaled = raw.checked_mul(self.times)?.div_euclid(self.by);
+        i64::try_from(scaled).ok()
+    }
+
+    fn scale_float(self, raw: f64) -> Option<i64> {
+        let scaled = (raw * self.times as f64 / self.by as f64).round();
+        // Above 2^53 a float cannot represent every watt-hour.
+        (scaled.abs() < 9_007_199_254_740_992.0).then_some(scaled as i64)
     }
 }
 

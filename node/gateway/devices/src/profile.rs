@@ -240,9 +240,9 @@ impl Profiles {
     /// # Errors
     /// If the folder or one of its profiles cannot be read.
     pub fn add_folder(&mut self, folder: &Path) -> Result<(), DeviceError> {
-        let trouble = |reason: std::io::Error| DeviceError::Profile {
-            name: folder.display().to_string(),
-            reason: tr!("{reason}; check the profile directory", reason),
+        let trouble = |reason: std::io::Error| {
+            let reason = tr!("{reason}; check the profile directory", reason);
+            DeviceError::profile(folder.display(), reason)
         };
         let entries = std::fs::read_dir(folder).map_err(trouble)?;
         let mut files = Vec::new();
@@ -256,7 +256,8 @@ impl Profiles {
         for file in files {
             let name = file.file_stem().unwrap_or_default().to_string_lossy();
             let table = read_table(&file)?;
-            check_table(&file.display().to_string(), &table)?;
+            Profile::from_table(table.clone(), &[])
+                .map_err(|reason| DeviceError::profile(file.display(), reason))?;
             self.tables.retain(|(known, _)| *known != name);
             self.tables.push((name.into_owned(), table));
         }
@@ -281,17 +282,11 @@ impl Profiles {
             read_table(Path::new(base))?
         } else {
             let known = self.tables.iter().find(|(known, _)| known == base);
-            let missing = || DeviceError::Profile {
-                name: name.to_owned(),
-                reason: tr!("not found; choose one of: {}", self.list()),
-            };
+            let missing =
+                || DeviceError::profile(name, tr!("not found; choose one of: {}", self.list()));
             known.ok_or_else(missing)?.1.clone()
         };
-        let odd = |reason| DeviceError::Profile {
-            name: name.to_owned(),
-            reason,
-        };
-        Profile::from_table(table, &variants).map_err(odd)
+        Profile::from_table(table, &variants).map_err(|reason| DeviceError::profile(name, reason))
     }
 
     /// Validates an address and its profile without contacting the device.
@@ -333,10 +328,7 @@ fn read_table(file: &Path) -> Result<Table, DeviceError> {
 
 /// The text of a profile's file.
 pub(crate) fn read_text(file: &Path) -> Result<String, DeviceError> {
-    let trouble = |reason: String| DeviceError::Profile {
-        name: file.display().to_string(),
-        reason,
-    };
+    let trouble = |reason: String| DeviceError::profile(file.display(), reason);
     let size = std::fs::metadata(file).map(|metadata| metadata.len());
     if size.is_ok_and(|size| size > FILE_BYTES_MAX) {
         return Err(trouble(tr!(
@@ -349,19 +341,8 @@ pub(crate) fn read_text(file: &Path) -> Result<String, DeviceError> {
 }
 
 fn parse_table(name: &str, text: &str) -> Result<Table, DeviceError> {
-    text.parse::<Table>().map_err(|error| DeviceError::Profile {
-        name: name.to_owned(),
-        reason: format!("{error}"),
-    })
-}
-
-fn check_table(name: &str, table: &Table) -> Result<(), DeviceError> {
-    let odd = |reason| DeviceError::Profile {
-        name: name.to_owned(),
-        reason,
-    };
-    Profile::from_table(table.clone(), &[]).map_err(odd)?;
-    Ok(())
+    text.parse::<Table>()
+        .map_err(|error| DeviceError::profile(name, error))
 }
 
 #[cfg(test)]

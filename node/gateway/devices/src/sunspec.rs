@@ -125,14 +125,7 @@ impl SunSpec {
     }
 
     async fn list(bus: &mut Bus, unit: u8, first: u16) -> Result<SunSpec, DeviceError> {
-        let odd = |bus: &Bus, reason| DeviceError::Odd {
-            at: bus.place().at.clone(),
-            reason,
-        };
-        let known = known_models().map_err(|reason| DeviceError::Profile {
-            name: "sunspec".to_owned(),
-            reason,
-        })?;
+        let known = known_models().map_err(|reason| DeviceError::profile("sunspec", reason))?;
         let mut found = Vec::new();
         let mut storage = Vec::new();
         let mut at = first;
@@ -145,7 +138,7 @@ impl SunSpec {
             };
             let id = header[0];
             let length = header[1];
-            let step = next(at, id, length).map_err(|reason| odd(bus, reason))?;
+            let step = next(at, id, length).map_err(|reason| bus.place().unexpected(reason))?;
             if let Some(rank) = known.iter().position(|model| model.ids.contains(&id)) {
                 found.push((rank, at, id));
             }
@@ -195,10 +188,8 @@ impl SunSpec {
         if header == [*id] {
             Ok(Some((*at, battery)))
         } else {
-            Err(DeviceError::Odd {
-                at: bus.place().at.clone(),
-                reason: tr!("the SunSpec battery model's address has changed"),
-            })
+            let reason = tr!("the SunSpec battery model's address has changed");
+            Err(bus.place().unexpected(reason))
         }
     }
 
@@ -220,10 +211,7 @@ impl SunSpec {
                 return Ok(None);
             }
             let part = layout.snapshot(&image, *at);
-            let mut part = part.map_err(|reason| DeviceError::Odd {
-                at: bus.place().at.clone(),
-                reason,
-            })?;
+            let mut part = part.map_err(|reason| bus.place().unexpected(reason))?;
             if (201..=214).contains(id) {
                 // SolarEdge reports export as positive power, with any make of meter.
                 if snapshot

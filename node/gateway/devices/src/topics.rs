@@ -114,10 +114,7 @@ impl Topics {
 
     /// Looks up a profile by name, or by a file path that ends in `.toml`.
     fn find(name: &str) -> Result<Topics, DeviceError> {
-        let odd = |reason: String| DeviceError::Profile {
-            name: name.to_owned(),
-            reason,
-        };
+        let odd = |reason: String| DeviceError::profile(name, reason);
         let embedded = EMBEDDED.iter().find(|(known, _)| *known == name);
         let text = match embedded {
             Some((_, text)) => (*text).to_owned(),
