@@ -97,7 +97,7 @@ fn pair(text: &str) -> Result<(Direction, u32), String> {
             total = format!("{total:?}")
         )
     };
-    let direction = total.parse().map_err(|()| odd())?;
+    let direction = total.parse().map_err(|_| odd())?;
     let id = id
         .parse()
         .map_err(|_| tr!("invalid meter ID {id}", id = format!("{id:?}")))?;

@@ -172,11 +172,5 @@ pub(crate) fn label(direction: Direction) -> String {
 
 /// The word that `meters` in `gateway.toml` takes.
 pub(crate) fn name(direction: Direction) -> &'static str {
-    match direction {
-        Direction::Import => "import",
-        Direction::Export => "export",
-        Direction::Generation => "generation",
-        Direction::Charge => "charge",
-        Direction::Discharge => "discharge",
-    }
+    direction.into()
 }

@@ -425,7 +425,7 @@ fn parse_options(text: &str) -> Result<Options, String> {
             "password_file" => options.password_file = Some(value.to_owned()),
             "ca_file" => options.ca_file = Some(value.to_owned()),
             "serial" => options.serial = Some(value.to_owned()),
-            "counts" => options.counts = Some(value.parse().map_err(|()| odd())?),
+            "counts" => options.counts = Some(value.parse().map_err(|_| odd())?),
             _ => {
                 return Err(tr!(
                     "unknown option {name}; use baud, parity, stop, timeout_ms, pause_ms, \

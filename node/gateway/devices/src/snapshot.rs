@@ -1,6 +1,5 @@
 //! A device's values at one time.
 
-use std::str::FromStr;
 use std::time::Instant;
 
 use serde::{Deserialize, Serialize};
@@ -186,11 +185,13 @@ impl Register {
     }
 }
 
-/// What a register counts.
+/// What a register counts. Profiles and configuration files use the names in lower case.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
 )]
 #[serde(rename_all = "lowercase")]
+#[derive(strum::EnumString, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum Direction {
     /// Energy that came from the grid's side.
     Import,
@@ -202,22 +203,6 @@ pub enum Direction {
     Charge,
     /// Energy that came out of a battery.
     Discharge,
-}
-
-impl FromStr for Direction {
-    type Err = ();
-
-    /// Parses the name used in profiles and configuration files.
-    fn from_str(word: &str) -> Result<Direction, ()> {
-        Ok(match word {
-            "import" => Direction::Import,
-            "export" => Direction::Export,
-            "generation" => Direction::Generation,
-            "charge" => Direction::Charge,
-            "discharge" => Direction::Discharge,
-            _ => return Err(()),
-        })
-    }
 }
 
 /// A total that a device stored at an hour or day boundary of its own clock.
