@@ -167,26 +167,21 @@ impl Witness {
             let found = policies.len();
             return Err(WitnessError::TooManyLogs { found });
         }
-        let mut logs = Map::new();
-        for (place, policy) in policies.into_iter().enumerate() {
-            let log = open_log(place + 1, policy, &vkey, &store)?;
-            let origin = log.origin.clone();
-            if logs.insert(log_id(&origin), Arc::new(log)).is_some() {
-                return Err(WitnessError::Twice { origin });
-            }
-        }
+
         let pace = Mutex::new(Pace::new(
             GLOBAL_RATE_LIMIT.0,
             GLOBAL_RATE_LIMIT.1,
             Instant::now(),
         ));
-        Ok(Witness {
+        let witness = Witness {
             vkey,
             key,
-            logs: RwLock::new(logs),
+            logs: RwLock::default(),
             store,
             pace,
-        })
+        };
+        witness.take_policies(policies)?;
+        Ok(witness)
     }
 
     /// Replaces the policies of known logs, and opens further logs from the store. A log that has
@@ -205,7 +200,7 @@ impl Witness {
             let log = match logs.get(&id) {
                 Some(log) => Arc::clone(log),
                 None => Arc::new(open_log(
-                    place + 1,
+                    origin.clone(),
                     policy.clone(),
                     &self.vkey,
                     &self.store,
@@ -442,12 +437,11 @@ fn check_policy(place: usize, policy: &Policy, vkey: &VerifierKey) -> Result<Str
 }
 
 fn open_log(
-    place: usize,
+    origin: String,
     policy: Policy,
     vkey: &VerifierKey,
     store: &Store,
 ) -> Result<Log, WitnessError> {
-    let origin = check_policy(place, &policy, vkey)?;
     let id = log_id(&origin);
     let mut known = LogState {
         policy,
