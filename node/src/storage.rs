@@ -17,6 +17,7 @@ pub(crate) use sums::contain_sled_panics;
 
 use crate::folder;
 use change::{Change, Metadata, WalReplay};
+use error::{corrupt, failed};
 use released::Migration;
 use std::fs::{self, File, TryLockError};
 use std::path::Path;
@@ -88,10 +89,7 @@ impl Storage {
         may_be_new: bool,
     ) -> Result<(Storage, Durable), StorageError> {
         let folder = data_dir.join("wal");
-        let failed = |source| StorageError::Folder {
-            path: folder.clone(),
-            source,
-        };
+        let failed = |source| failed(&folder, source);
         folder::create(data_dir).map_err(failed)?;
         let lock = lock(&data_dir.join("wal.lock"), &folder)?;
         let old = Migration::of(data_dir);
@@ -120,10 +118,9 @@ impl Storage {
             storage.sync()?;
             return Ok((storage, Durable::default()));
         };
-        let (known, durable) = reading.finish().map_err(|reason| StorageError::Corrupt {
-            path: folder.clone(),
-            reason,
-        })?;
+        let (known, durable) = reading
+            .finish()
+            .map_err(|reason| corrupt(&folder, &reason))?;
         if let Some(found) = known.identity {
             found.check(identity, &folder)?;
         }
@@ -133,11 +130,7 @@ impl Storage {
     }
 
     fn create(folder: &Path, identity: Identity, lock: Lock) -> Result<Storage, StorageError> {
-        let failed = |source| StorageError::Folder {
-            path: folder.to_owned(),
-            source,
-        };
-        folder::create(folder).map_err(failed)?;
+        folder::create(folder).map_err(|source| failed(folder, source))?;
         let known = Metadata::of(identity);
         let mut storage = Storage::with(Wal::create(folder)?, known, lock);
         // Buffer a change so that the first record, which holds the identity, is always written.
@@ -258,10 +251,7 @@ impl Drop for Lock {
 
 /// Holds a lock file for a folder that only one process may use.
 fn lock(path: &Path, folder: &Path) -> Result<Lock, StorageError> {
-    let failed = |source| StorageError::Folder {
-        path: path.to_owned(),
-        source,
-    };
+    let failed = |source| failed(path, source);
     let file = File::options()
         .create(true)
         .write(true)

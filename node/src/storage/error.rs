@@ -2,7 +2,7 @@
 
 use super::Identity;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// The remedy for a store that has lost data.
 const REJOIN: &str = "keep the directory for inspection and rejoin under a new id, or restore the \
@@ -82,4 +82,16 @@ pub enum StorageError {
         #[source]
         source: io::Error,
     },
+}
+
+pub(super) fn failed(path: &Path, source: io::Error) -> StorageError {
+    let path = path.to_owned();
+    StorageError::Folder { path, source }
+}
+
+pub(super) fn corrupt(folder: &Path, reason: &str) -> StorageError {
+    StorageError::Corrupt {
+        path: folder.to_owned(),
+        reason: reason.to_owned(),
+    }
 }

@@ -8,6 +8,7 @@
 //! to start. It becomes `store.moved` once everything is in the new log, and only then does the
 //! node vote.
 
+use super::error::{corrupt, failed};
 use super::{Identity, StorageError, change, lock};
 use crate::folder;
 use std::fs;
@@ -253,20 +254,6 @@ fn remove_half_written_snapshots(folder: &Path) -> std::io::Result<()> {
 
 fn decode<T: bincode::Decode<()>>(folder: &Path, bytes: &[u8]) -> Result<T, StorageError> {
     codec::decode(bytes).map_err(|error| corrupt(folder, &error.to_string()))
-}
-
-fn corrupt(folder: &Path, reason: &str) -> StorageError {
-    StorageError::Corrupt {
-        path: folder.to_owned(),
-        reason: reason.to_owned(),
-    }
-}
-
-fn failed(path: &Path, source: std::io::Error) -> StorageError {
-    StorageError::Folder {
-        path: path.to_owned(),
-        source,
-    }
 }
 
 /// sled's errors are turned into text here, so that its types stay in this module.

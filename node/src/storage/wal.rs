@@ -10,6 +10,7 @@
 //! is needed.
 
 use super::StorageError;
+use super::error::{corrupt, failed};
 use super::record::{self, ReadOutcome, SECTOR};
 use crate::folder;
 use crate::watchdog;
@@ -79,10 +80,7 @@ impl Wal {
         folder: &Path,
         mut take: impl FnMut(&[u8]) -> Result<u64, String>,
     ) -> Result<Option<Wal>, StorageError> {
-        let corrupt = |reason: String| StorageError::Corrupt {
-            path: folder.to_owned(),
-            reason,
-        };
+        let corrupt = |reason: String| corrupt(folder, &reason);
         let mut next = None;
         // Each file with its next write offset and its length, unless it ends in a torn record.
         let mut used = VecDeque::new();
@@ -300,11 +298,4 @@ fn read_from_disk(path: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     io::Read::read_to_end(&mut &file, &mut bytes)?;
     Ok(bytes)
-}
-
-fn failed(path: &Path, source: io::Error) -> StorageError {
-    StorageError::Folder {
-        path: path.to_owned(),
-        source,
-    }
 }
