@@ -289,11 +289,8 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         following::start(&config.follow, Arc::clone(&recorder))?;
         evidence::record::start(handle.clone(), recorder)?;
     }
-    let scrub = scrub::start(
-        handle.clone(),
-        Some(PeerHistory::new(outbound.clone(), pieces)),
-        Some(storage),
-    )?;
+    let peers = PeerHistory::new(outbound.clone(), pieces);
+    let scrub = scrub::start(handle.clone(), peers, storage)?;
     let webhooks = Webhooks::start(&config, outbound.clone())?;
     let tls = config.tls.map(Arc::new);
     match &tls {

@@ -410,14 +410,8 @@ impl History {
 
     /// The content of an earlier partial file, which is a prefix of the current tile.
     fn content(&self, path: &TilePath) -> Result<Vec<u8>, HistoryError> {
-        let same = |file: &TileFile| {
-            file.path.kind() == path.kind()
-                && file.path.index() == path.index()
-                && file.path.width() >= path.width()
-        };
-        if let Some(file) = self.builder.partials().into_iter().find(same) {
-            return truncate(file.bytes, path)
-                .ok_or_else(|| HistoryError::damaged(self.folder.join(path.to_string())));
+        if let Some(file) = repair::cut(&self.builder.partials(), *path) {
+            return Ok(file.bytes);
         }
         let full = path
             .full()
@@ -469,7 +463,7 @@ fn published_size(folder: &Path) -> Result<Option<u64>, HistoryError> {
 }
 
 /// Sizes of the checkpoints in a folder, which need not be there yet.
-fn kept_sizes(folder: &Path) -> io::Result<Set<u64>> {
+pub(crate) fn kept_sizes(folder: &Path) -> io::Result<Set<u64>> {
     let entries = match fs::read_dir(folder) {
         Ok(entries) => entries,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Set::new()),

@@ -69,18 +69,15 @@ impl Scrub {
 /// If the thread cannot be started.
 pub(crate) fn start(
     handle: Handle,
-    mut peers: Option<PeerHistory>,
-    storage: Option<BundleStorage>,
+    peers: PeerHistory,
+    storage: BundleStorage,
 ) -> anyhow::Result<Arc<Scrub>> {
-    let scrub = Arc::new(Scrub::default());
+    let checker = Checker::new(peers);
+    let scrub = Arc::clone(&checker.scrub);
     let mut worker = Worker {
         handle,
         runtime: tokio::runtime::Handle::current(),
-        checker: Checker {
-            scrub: Arc::clone(&scrub),
-            fetch: Box::new(move |tree, size, root| peers.as_mut()?.fetch(tree, size, root)),
-            retried: None,
-        },
+        checker,
         suspects: Suspects::default(),
         next_retry: Instant::now(),
         next_rebuild: Instant::now(),
@@ -102,7 +99,7 @@ struct Worker {
     suspects: Suspects,
     next_retry: Instant,
     next_rebuild: Instant,
-    storage: Option<BundleStorage>,
+    storage: BundleStorage,
     next_partials: Instant,
 }
 
@@ -112,7 +109,7 @@ impl Worker {
         let mut next_index = Instant::now();
         loop {
             let mut files = self.ask(|view| view.history.full_files())?;
-            let mut storage = self.storage;
+            let mut storage = Some(self.storage);
             let mut converted = 0;
             for bundle in 0..files.bundles() {
                 let is_intact = self.checker.check(&mut files, bundle);
@@ -219,6 +216,14 @@ struct Checker {
 }
 
 impl Checker {
+    fn new(mut peers: PeerHistory) -> Checker {
+        Checker {
+            scrub: Arc::default(),
+            fetch: Box::new(move |tree, size, root| peers.fetch(tree, size, root)),
+            retried: None,
+        }
+    }
+
     /// Checks a bundle and the tiles above it. Files that are known to be damaged wait for a retry.
     /// Returns whether the bundle is intact afterward.
     fn check(&mut self, files: &mut FullFiles, bundle: u64) -> bool {

@@ -1,11 +1,12 @@
 //! Reads the history's files while they are written.
 
+use super::kept_sizes;
 use super::storage::{self, StoredBundle};
 use crate::folder;
 use crate::panics::lock;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
-use std::{fs, io};
 use wattle_formats::log::tiles::{TILE_WIDTH, TilePath, truncate};
 
 /// Attempts to read a partial file, which a wider one may replace between listing and reading.
@@ -65,12 +66,11 @@ impl HistoryReader {
             }
             let mut partials = self.folder.join(full.to_string()).into_os_string();
             partials.push(".p");
-            let Some(width) = widest(Path::new(&partials))? else {
+            let widths = kept_sizes(Path::new(&partials))?;
+            let mut covering = widths.range(u64::from(path.width())..u64::from(TILE_WIDTH));
+            let Some(width) = covering.next_back() else {
                 return Ok(None);
             };
-            if width < path.width() {
-                return Ok(None);
-            }
             let wider = Path::new(&partials).join(width.to_string());
             if let Some(bytes) = folder::read_if_there(&wider)? {
                 return Ok(truncate(bytes, path));
@@ -78,18 +78,4 @@ impl HistoryReader {
         }
         Ok(None)
     }
-}
-
-fn widest(folder: &Path) -> io::Result<Option<u16>> {
-    let entries = match fs::read_dir(folder) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        entries => entries?,
-    };
-    let mut widest = None;
-    for entry in entries {
-        let name = entry?.file_name();
-        let width = name.to_str().and_then(|name| name.parse::<u16>().ok());
-        widest = widest.max(width.filter(|width| *width < TILE_WIDTH));
-    }
-    Ok(widest)
 }

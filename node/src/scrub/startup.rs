@@ -8,7 +8,7 @@ use tokio::sync::watch;
 use wattle_formats::nodes::NodeRecord;
 use wattle_state::ledger::Ledger;
 
-use super::{BUNDLE_PAUSE, Checker, PeerHistory, PieceInbox, Scrub};
+use super::{BUNDLE_PAUSE, Checker, PeerHistory, PieceInbox};
 use crate::config::Config;
 use crate::history::{History, HistoryError};
 use crate::index::{Index, IndexError};
@@ -102,13 +102,8 @@ impl Connection {
         let runtime = tokio::runtime::Handle::current();
         let network = tokio::task::block_in_place(|| runtime.block_on(start))?;
         network.set_peers(peers.to_vec());
-        let mut history = PeerHistory::new(network, inbox);
         Ok(Connection {
-            checker: Checker {
-                scrub: Arc::new(Scrub::default()),
-                fetch: Box::new(move |tree, size, root| history.fetch(tree, size, root)),
-                retried: None,
-            },
+            checker: Checker::new(PeerHistory::new(network, inbox)),
             stop,
             address: config.p2p_listen,
         })

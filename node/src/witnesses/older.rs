@@ -4,7 +4,7 @@
 //! a change of voters, long after it was superseded.
 
 use crate::folder;
-use crate::history::CHECKPOINTS_KEPT_MAX;
+use crate::history::{CHECKPOINTS_KEPT_MAX, kept_sizes};
 use crate::panics::lock;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -75,14 +75,9 @@ impl CosignatureArchive {
     }
 
     fn forget_oldest(&self) -> io::Result<()> {
-        let mut sizes = Vec::new();
-        for entry in fs::read_dir(&self.folder)? {
-            let name = entry?.file_name();
-            sizes.extend(name.to_str().and_then(|name| name.parse::<u64>().ok()));
-        }
-        sizes.sort_unstable();
+        let sizes = kept_sizes(&self.folder)?;
         let beyond = sizes.len().saturating_sub(CHECKPOINTS_KEPT_MAX);
-        for size in &sizes[..beyond] {
+        for size in sizes.iter().take(beyond) {
             fs::remove_file(self.folder.join(size.to_string()))?;
         }
         Ok(())
