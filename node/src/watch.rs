@@ -113,7 +113,7 @@ impl Watch {
 
     /// The latest market figures.
     pub fn market(&self) -> &Figures {
-        self.market.figures()
+        &self.market.figures
     }
 
     /// How far the node's clock is ahead of the log's, in milliseconds of real time; negative if it

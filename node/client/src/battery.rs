@@ -46,7 +46,7 @@ pub enum Order {
 }
 
 /// A battery's current state.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BatteryState {
     /// Its name.
     pub battery: String,
@@ -113,20 +113,7 @@ impl BatteryState {
     pub fn new(battery: &str) -> BatteryState {
         BatteryState {
             battery: battery.to_owned(),
-            level: None,
-            least: None,
-            most: None,
-            capacity: None,
-            power_w: None,
-            grid_w: None,
-            age_ms: 0,
-            told_w: None,
-            limit: None,
-            releasing: false,
-            fault: None,
-            backup_level: None,
-            detects_outages: None,
-            outage: None,
+            ..BatteryState::default()
         }
     }
 

@@ -163,17 +163,10 @@ fn adjust(all: &mut Vec<ClearedInterval>, fact: &Fact) {
             index,
             ClearedInterval {
                 interval,
-                mode: Default::default(),
-                price: None,
-                volume: WattHours::ZERO,
-                bids: 0,
-                offers: 0,
-                joint: None,
                 settled: true,
                 pool_price,
                 pool_volume,
-                leaf: 0,
-                standing: None,
+                ..ClearedInterval::default()
             },
         ),
     }

@@ -127,17 +127,8 @@ impl IntervalBuilder {
     pub(super) fn take(&mut self, interval: DeliveryInterval, leaf: u64, outcome: Outcome) {
         let empty = || ClearedInterval {
             interval,
-            mode: MarketMode::CallAuction,
-            price: None,
-            volume: WattHours::ZERO,
-            bids: 0,
-            offers: 0,
-            joint: None,
-            settled: false,
-            pool_price: None,
             pool_volume: Some(WattHours::ZERO),
-            leaf,
-            standing: None,
+            ..ClearedInterval::default()
         };
         let cleared = self.intervals.entry(interval).or_insert_with(empty);
         cleared.leaf = leaf;

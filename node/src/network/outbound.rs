@@ -20,7 +20,7 @@ const QUEUE_MESSAGES_MAX: usize = 1_024;
 const QUEUE_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// The event loop's handle for sending to peers.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Outbound {
     /// Nothing below the lock leaves a queue half changed, so a poisoned one is still sound.
     queues: Arc<Mutex<Map<NodeId, Queue>>>,
@@ -53,17 +53,7 @@ struct Queue {
 impl Outbound {
     /// Creates a handle without peers.
     pub(super) fn new() -> Outbound {
-        Outbound {
-            queues: Arc::default(),
-            farewells: Arc::default(),
-            dismissals: Arc::default(),
-            peers: Arc::default(),
-            incompatible: Arc::default(),
-            wake: Arc::new(Notify::new()),
-            calls: Arc::default(),
-            gossip: Arc::default(),
-            addresses: Arc::default(),
-        }
+        Outbound::default()
     }
 
     pub(crate) fn calls(&self) -> &Calls {

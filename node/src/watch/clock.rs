@@ -15,7 +15,7 @@ const DIFFERENCE_MAX_MS: i64 = 2_000;
 const STEADY_MS: u64 = 1_000;
 
 /// The difference between the clocks.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Offset {
     speed: i64,
     /// The least difference of this period.
@@ -30,11 +30,7 @@ impl Offset {
     pub(super) fn new(speed: u32) -> Offset {
         Offset {
             speed: i64::from(speed.max(1)),
-            least_ms: None,
-            batches: 0,
-            began: None,
-            judged_ms: None,
-            is_off: false,
+            ..Offset::default()
         }
     }
 

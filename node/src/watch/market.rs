@@ -27,10 +27,10 @@ pub struct Figures {
 }
 
 /// The state accumulated from market facts.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Market {
     utc_offset_minutes: i16,
-    figures: Figures,
+    pub(super) figures: Figures,
     /// Whether the current batch is recent enough to log.
     is_news: bool,
     /// A gate whose orders follow.
@@ -63,17 +63,8 @@ impl Market {
     pub(super) fn new(utc_offset_minutes: i16) -> Market {
         Market {
             utc_offset_minutes,
-            figures: Figures::default(),
-            is_news: false,
-            gate: None,
-            points: (0, 0),
-            held: None,
-            looked: DeliveryInterval(0),
+            ..Market::default()
         }
-    }
-
-    pub(super) fn figures(&self) -> &Figures {
-        &self.figures
     }
 
     /// Initializes the figures from results before startup.

@@ -9,7 +9,7 @@ use wattle_market::units::{Money, Price, WattHours};
 
 /// `GET /v1/days?participant=N&from=N&to=N`: private.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Days {
     /// The participant ID.
     pub participant: ParticipantId,
@@ -148,11 +148,7 @@ impl Days {
         Days {
             participant,
             days,
-            view: View::default(),
-            restatements: Vec::new(),
-            is_drafted: false,
-            next: None,
-            log,
+            log, ..Days::default()
         }
     }
 }

@@ -169,7 +169,7 @@ impl From<AveragePrice> for IndexedPrice {
 
 /// Clearing results for one interval.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClearedInterval {
     /// The delivery interval.
     pub interval: DeliveryInterval,

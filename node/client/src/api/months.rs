@@ -17,7 +17,7 @@ use super::{AccountHistory, BillDetails, Posting};
 
 /// `GET /v1/invoices?participant=N`: private.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Invoices {
     /// The participant ID.
     pub participant: ParticipantId,
@@ -148,11 +148,7 @@ impl Invoices {
     ) -> Invoices {
         let mut all = Invoices {
             participant,
-            invoices: Vec::new(),
-            corrections: Vec::new(),
-            backdated: Vec::new(),
-            account: None,
-            log: Extent::default(),
+            ..Invoices::default()
         };
         let mut points = Vec::new();
         for (leaf, fact) in facts {

@@ -13,7 +13,7 @@ use wattle_market::units::{Money, Price};
 
 /// `GET /v1/statement?participant=N&from=N&to=N`: private.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Statement {
     /// The participant ID.
     pub participant: ParticipantId,
@@ -139,12 +139,7 @@ impl Statement {
             participant,
             from,
             to,
-            lines: Vec::new(),
-            funds: Vec::new(),
-            charges: Vec::new(),
-            credit: Money::ZERO,
-            grid_alone: Money::ZERO,
-            log: Extent::default(),
+            ..Statement::default()
         }
     }
 
