@@ -462,7 +462,7 @@ fn published_size(folder: &Path) -> Result<Option<u64>, HistoryError> {
     }
 }
 
-/// Sizes of the checkpoints in a folder, which need not be there yet.
+/// Sizes of the checkpoints or partial tiles in a folder, which need not be there yet.
 pub(crate) fn kept_sizes(folder: &Path) -> io::Result<Set<u64>> {
     let entries = match fs::read_dir(folder) {
         Ok(entries) => entries,

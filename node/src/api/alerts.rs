@@ -111,7 +111,8 @@ fn off_grid(state: &State, outages: &[MeterNotice]) -> Vec<Alert> {
     alerts.collect()
 }
 
-fn owner(state: &State, meter: MeterId, now: DeliveryInterval) -> Option<ParticipantId> {
+/// Whose point a meter measures in an interval.
+pub(super) fn owner(state: &State, meter: MeterId, now: DeliveryInterval) -> Option<ParticipantId> {
     let registry = &state.registry;
     let point = registry
         .tenancy()

@@ -7,10 +7,11 @@ use super::failure::Failure;
 use super::market::range;
 use super::private::participant;
 use super::query::{Parameters, PathParameter};
+use crate::event_loop::View;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_client::api::{
-    CertificateRecord, Certificates, Extent, HeldCertificate, Link, RolledUpMonth, UncoveredUse,
+    CertificateRecord, Certificates, HeldCertificate, Link, RolledUpMonth, UncoveredUse,
 };
 use wattle_formats::certificate::{CertificateId, LocalMonth};
 use wattle_formats::registration::ParticipantId;
@@ -31,10 +32,7 @@ pub(super) async fn certificates(
     let parameters = Parameters::parse(query.as_deref(), &["participant", "from", "to"])?;
     let participant = participant(&parameters, reader)?;
     let (from, to) = range(&parameters)?;
-    let answer = api.ask(move |view| Certificates {
-        log: extent(view),
-        ..list(view.ledger(), participant, from, to)
-    });
+    let answer = api.ask(move |view| list(view, participant, from, to));
     Ok(Json(answer.await?))
 }
 
@@ -49,11 +47,7 @@ pub(super) async fn certificate(
     let participant = participant(&parameters, reader)?;
     let id: CertificateId = id.parse().map_err(Failure::malformed)?;
     let is_office = reader == Reader::Office;
-    let record = api.ask(move |view| {
-        let record = record(view.ledger(), participant, id, is_office)?;
-        let log = extent(view);
-        Some(CertificateRecord { log, ..record })
-    });
+    let record = api.ask(move |view| record(view, participant, id, is_office));
     let record = record.await?.ok_or_else(|| {
         let reason = format!(
             "participant {participant} has no certificate {id}: it is still provisional or \
@@ -65,11 +59,12 @@ pub(super) async fn certificate(
 }
 
 fn record(
-    ledger: &Ledger,
+    view: &View,
     participant: ParticipantId,
     id: CertificateId,
     is_office: bool,
 ) -> Option<CertificateRecord> {
+    let ledger = view.ledger();
     let state = ledger.state();
     let holdings = &state.certificates.holdings;
     let life = holdings.account(id)?;
@@ -92,16 +87,17 @@ fn record(
         withdrawn: life.withdrawn,
         linked: life.linked,
         holding: holding.unwrap_or(WattHours::ZERO),
-        log: Extent::default(),
+        log: extent(view),
     })
 }
 
 fn list(
-    ledger: &Ledger,
+    view: &View,
     participant: ParticipantId,
     from: DeliveryInterval,
     to: DeliveryInterval,
 ) -> Certificates {
+    let ledger = view.ledger();
     let state = ledger.state();
     let holdings = &state.certificates.holdings;
     let course = holdings.course();
@@ -156,7 +152,7 @@ fn list(
             .flat_map(|point| rolled_up(ledger, *point, months.clone()))
             .collect(),
         is_cut,
-        log: Extent::default(),
+        log: extent(view),
     }
 }
 

@@ -1,8 +1,6 @@
 //! What the office needs in order to recalculate a month: its state, and earlier corrections.
 
 use axum::extract::{RawQuery, State};
-use axum::http::header;
-use axum::response::{IntoResponse as _, Response};
 use std::fmt::Display;
 use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
@@ -17,7 +15,7 @@ use super::Api;
 use super::access::Reader;
 use super::failure::Failure;
 use super::history::indexed;
-use super::query::{Parameters, PathParameter};
+use super::query::{Parameters, PathParameter, parsed};
 use crate::event_loop::View;
 use crate::history::HistoryError;
 use crate::index::record_in;
@@ -42,17 +40,17 @@ pub(super) async fn state(
     State(api): State<Api>,
     reader: Reader,
     RawQuery(query): RawQuery,
-) -> Result<Response, Failure> {
+) -> Result<Vec<u8>, Failure> {
     reader.check_office()?;
     let parameters = Parameters::parse(query.as_deref(), &["month"])?;
     let month: Option<LocalMonth> = parameters.optional("month")?;
-    snapshot(&api, month).await.map(bytes)
+    snapshot(&api, month).await
 }
 
 /// `GET /v1/books`.
-pub(super) async fn books(State(api): State<Api>, reader: Reader) -> Result<Response, Failure> {
+pub(super) async fn books(State(api): State<Api>, reader: Reader) -> Result<Vec<u8>, Failure> {
     reader.check_office()?;
-    Ok(bytes(super::books::park_books(&api).await?.encode()))
+    Ok(super::books::park_books(&api).await?.encode())
 }
 
 /// The current state, or the one in which a month was locked.
@@ -197,12 +195,10 @@ pub(super) async fn inputs(
     State(api): State<Api>,
     reader: Reader,
     PathParameter(hash): PathParameter,
-) -> Result<Response, Failure> {
+) -> Result<Vec<u8>, Failure> {
     reader.check_office()?;
-    let evidence: Hash = hash
-        .parse()
-        .map_err(|error| Failure::malformed(format!("invalid hash {hash:?}: {error}")))?;
-    inputs_of(&api, evidence).await.map(bytes)
+    let evidence: Hash = parsed("hash", &hash)?;
+    inputs_of(&api, evidence).await
 }
 
 /// The inputs of the correction that notes cite with this hash.
@@ -218,8 +214,4 @@ pub(super) async fn inputs_of(api: &Api, evidence: Hash) -> Result<Vec<u8>, Fail
         })
     })
     .await
-}
-
-fn bytes(body: Vec<u8>) -> Response {
-    ([(header::CONTENT_TYPE, "application/octet-stream")], body).into_response()
 }

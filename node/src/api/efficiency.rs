@@ -21,7 +21,7 @@ use wattle_efficiency::limits::{HISTORY_DAYS_MAX, NEIGHBOR_DAYS_MAX, NEIGHBORS_M
 use wattle_efficiency::report::Site;
 use wattle_efficiency::switch_off::SwitchOffTest;
 use wattle_formats::registration::{MeterKind, Point};
-use wattle_market::calendar::DayKind;
+use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::units::{Price, WattHours};
 use wattle_office::records::capacity;
@@ -63,15 +63,9 @@ pub(super) async fn analyze(
         let state = view.ledger().state();
         let registry = &state.registry;
         let now = DeliveryInterval::containing(state.clock().time);
-        let calendars: Vec<_> = registry
-            .calendars()
-            .years()
-            .iter()
-            .map(|(_, year)| year.clone())
-            .collect();
         (
             now,
-            calendars,
+            calendars(state),
             registry
                 .terms_at(now)
                 .feed_in_of(state.billing.solar.feed_in(own.id, now)),
@@ -112,6 +106,12 @@ pub(super) async fn analyze(
         }
     }
     calculate(move || SiteReport::new(site, &inputs, &tests)).await
+}
+
+/// The park's calendars, one for each year.
+pub(super) fn calendars(state: &LedgerState) -> Vec<Calendar> {
+    let years = state.registry.calendars().years().iter();
+    years.map(|(_, year)| year.clone()).collect()
 }
 
 fn samples(

@@ -3,7 +3,7 @@
 use super::extent::extent;
 use super::failure::Failure;
 use super::history::indexed;
-use super::query::{Parameters, PathParameter};
+use super::query::{Parameters, PathParameter, parsed};
 use super::{Api, body};
 use crate::event_loop::{SubmitError, View};
 use axum::Json;
@@ -196,6 +196,5 @@ pub(super) async fn receipts(
 }
 
 pub(super) fn event_named(hash: &str) -> Result<Hash, Failure> {
-    hash.parse()
-        .map_err(|error| Failure::malformed(format!("invalid event hash {hash:?}: {error}")))
+    parsed("event hash", hash)
 }

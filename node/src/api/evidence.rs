@@ -6,15 +6,14 @@
 use super::access::Reader;
 use super::extent::extent;
 use super::failure::Failure;
-use super::query::PathParameter;
+use super::query::{PathParameter, parsed};
 use super::{Api, body};
 use crate::event_loop::View;
 use crate::evidence::StoreOutcome;
 use crate::folder;
 use axum::Json;
 use axum::extract::{Request, State};
-use axum::http::{StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::http::StatusCode;
 use wattle_client::api::{
     EvidenceCounts, EvidenceGiven, EvidenceItem, EvidenceList, EvidencePlace, GivenOutcome,
 };
@@ -75,10 +74,8 @@ pub(super) async fn file(
     State(api): State<Api>,
     reader: Reader,
     PathParameter(id): PathParameter,
-) -> Result<Response, Failure> {
-    let id: Hash = id
-        .parse()
-        .map_err(|error| Failure::malformed(format!("invalid evidence ID {id:?}: {error}")))?;
+) -> Result<Vec<u8>, Failure> {
+    let id: Hash = parsed("evidence ID", &id)?;
     let path = api.ask(move |view: &View| {
         let subject = view.evidence.subject_of(&id);
         let seen = subject.filter(|subject| may_see(view, reader, subject));
@@ -93,9 +90,7 @@ pub(super) async fn file(
     let path = path.await?.ok_or_else(none)?;
     let bytes = folder::read_if_there(&path);
     let bytes = bytes.map_err(|error| Failure::internal("read the evidence", &error))?;
-    let bytes = bytes.ok_or_else(none)?;
-    let kind = [(header::CONTENT_TYPE, "application/octet-stream")];
-    Ok((kind, bytes).into_response())
+    bytes.ok_or_else(none)
 }
 
 /// Where the log records evidence on this subject.

@@ -10,7 +10,6 @@ use crate::safeguards::{self, CONTRADICTED, INCOMPLETE};
 use axum::extract::{RawQuery, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use std::fmt::Write as _;
 use wattle_replica::time::Hold;
 
 /// Below this much free space the node counts as not ready, before writes fail.
@@ -54,42 +53,34 @@ pub(super) async fn readyz(
     let ready = checks.iter().all(|(_, result)| result.is_ok());
     let mut text = String::new();
     for (name, result) in &checks {
-        match result {
+        match (result, clock_off_ms) {
+            (Err(reason), _) => text += &format!("[-] {name}: {reason}\n"),
+            (Ok(()), _) if !verbose => {}
             // Either clock may be wrong, so this is only a warning.
-            Ok(()) if verbose && *name == "clock" && clock_off_ms.is_some() => writeln!(
-                text,
-                "[!] clock: {} ms ahead of the leader; synchronize both clocks",
-                clock_off_ms.unwrap_or_default()
-            ),
-            Ok(()) if verbose => writeln!(text, "[+] {name}: ok"),
-            Ok(()) => Ok(()),
-            Err(reason) => writeln!(text, "[-] {name}: {reason}"),
+            (Ok(()), Some(ms)) if *name == "clock" => {
+                text +=
+                    &format!("[!] clock: {ms} ms ahead of the leader; synchronize both clocks\n");
+            }
+            (Ok(()), _) => text += &format!("[+] {name}: ok\n"),
         }
-        .expect("writing to a String cannot fail");
     }
     if verbose {
         if let Some(step_ms) = step_ms {
-            writeln!(text, "[!] clock: ignoring a step of {step_ms} ms")
-                .expect("writing to a String cannot fail");
+            text += &format!("[!] clock: ignoring a step of {step_ms} ms\n");
         }
         if let Some(hold @ Hold::MonthClose { .. }) = hold {
-            writeln!(text, "[!] clock: {}", safeguards::describe(hold))
-                .expect("writing to a String cannot fail");
+            text += &format!("[!] clock: {}\n", safeguards::describe(hold));
         }
         if let Some(advice) = memory {
-            writeln!(text, "[!] memory: {advice}").expect("writing to a String cannot fail");
+            text += &format!("[!] memory: {advice}\n");
         }
         let silent = api.ask(park::silent).await?.count;
         if silent > 0 {
-            writeln!(
-                text,
-                "[!] meters: {silent} not reporting (does not affect readiness)"
-            )
-            .expect("writing to a String cannot fail");
+            text += &format!("[!] meters: {silent} not reporting (does not affect readiness)\n");
         }
         let certificates = api.tls.iter().flat_map(|tls| tls.certificates());
         for warning in certificates.filter_map(|tls| tls.warning()) {
-            writeln!(text, "[!] tls: {warning}").expect("writing to a String cannot fail");
+            text += &format!("[!] tls: {warning}\n");
         }
     }
     text.push_str(if ready { "ready\n" } else { "not ready\n" });

@@ -7,8 +7,6 @@ use crate::api::disk::free_bytes;
 use crate::event_loop::{self, View};
 use axum::Json;
 use axum::extract::State;
-use axum::http::header;
-use axum::response::{IntoResponse, Response};
 use wattle_client::api::{
     Edition, MeterNotices, Role, Sealed, SilentMeter, SilentMeters, SnapshotStatus, Status,
     UnreachedNode,
@@ -153,7 +151,6 @@ fn sealed(view: &View) -> Option<Sealed> {
 }
 
 /// `GET /v1/genesis`: the signed bytes.
-pub(super) async fn genesis(State(api): State<Api>) -> Response {
-    let bytes = api.genesis.signed().to_vec();
-    ([(header::CONTENT_TYPE, "application/octet-stream")], bytes).into_response()
+pub(super) async fn genesis(State(api): State<Api>) -> Vec<u8> {
+    api.genesis.signed().to_vec()
 }

@@ -14,6 +14,7 @@ use axum::extract::{RawQuery, State};
 use wattle_client::api::{
     Balance, Entries, EntryRecord, JointPart, OpenOrder, OpenOrders, Trade, Trades,
 };
+use wattle_formats::books::narrow;
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::export::unsealed;
@@ -43,7 +44,7 @@ pub(super) async fn orders_of(
     api: &Api,
     participant: ParticipantId,
 ) -> Result<OpenOrders, Failure> {
-    let orders = api.ask(move |view| {
+    api.ask(move |view| {
         let orders = view.ledger().state().orders.of_participant(participant);
         let open = orders.map(|(id, order)| OpenOrder {
             order: id.to_string(),
@@ -54,16 +55,14 @@ pub(super) async fn orders_of(
             limit: order.item.limit,
             reserved: Some(order.reserved),
         });
-        let schedules = super::pool::schedules(view.ledger().state(), participant);
-        (open.collect(), schedules, extent(view))
-    });
-    let (orders, schedules, log) = orders.await?;
-    Ok(OpenOrders {
-        participant,
-        orders,
-        schedules,
-        log,
+        OpenOrders {
+            participant,
+            orders: open.collect(),
+            schedules: super::pool::schedules(view.ledger().state(), participant),
+            log: extent(view),
+        }
     })
+    .await
 }
 
 /// `GET /v1/balance?participant=N`.
@@ -88,15 +87,12 @@ pub(super) async fn balance_of(api: &Api, participant: ParticipantId) -> Result<
         })
     });
     let (account, log) = account.await?.ok_or_else(|| unknown(participant))?;
-    let available = account
-        .available()
-        .clamp(i128::from(i64::MIN), i128::from(i64::MAX));
     Ok(Balance {
         participant,
         balance: account.balance,
         reserved: account.reserved,
         credit_limit: account.credit_limit,
-        available: Money(i64::try_from(available).expect("it was just clamped")),
+        available: Money(narrow(account.available())),
         log,
     })
 }

@@ -21,6 +21,12 @@ impl<S: Send + Sync> FromRequestParts<S> for PathParameter {
     }
 }
 
+/// Parses the value of a parameter, which the error calls `name`.
+pub(super) fn parsed<T: FromStr<Err: Display>>(name: &str, text: &str) -> Result<T, Failure> {
+    text.parse()
+        .map_err(|error| Failure::malformed(format!("invalid {name} {text:?}: {error}")))
+}
+
 /// The parameters of one request.
 pub(super) struct Parameters(Map<String, String>);
 
@@ -56,12 +62,7 @@ impl Parameters {
         &self,
         name: &str,
     ) -> Result<Option<T>, Failure> {
-        let parse = |value: &String| {
-            value
-                .parse()
-                .map_err(|error| Failure::malformed(format!("invalid {name} {value:?}: {error}")))
-        };
-        self.0.get(name).map(parse).transpose()
+        self.0.get(name).map(|text| parsed(name, text)).transpose()
     }
 
     /// Whether a parameter without a value is there.

@@ -2,6 +2,7 @@
 
 use super::Api;
 use super::access::Reader;
+use super::alerts::owner;
 use super::extent::extent;
 use super::failure::Failure;
 use super::query::Parameters;
@@ -40,7 +41,7 @@ pub(super) async fn reading(
         let found = api.ask(move |view| {
             (
                 reading_of(view, meter, interval),
-                holder(view, meter, interval),
+                owner(view.ledger().state(), meter, interval),
             )
         });
         return answer(reader, meter, found.await?);
@@ -82,15 +83,6 @@ pub(super) fn is_in_round(view: &View, meter: MeterId) -> bool {
         .billing
         .setup(meter, DeliveryInterval::containing(view.now));
     setup.is_some_and(|it| it.periodic) || state.registry.boundary().iter().any(|it| it.id == meter)
-}
-
-/// Whose point a meter measures in an interval.
-fn holder(view: &View, meter: MeterId, interval: DeliveryInterval) -> Option<ParticipantId> {
-    let registry = &view.ledger().state().registry;
-    let measured = registry.meters().get(&meter)?;
-    let point = registry.tenancy().point_of(measured, interval);
-    let point = registry.points().get(&point)?;
-    Some(point.participant)
 }
 
 fn reading_of(view: &View, meter: MeterId, interval: DeliveryInterval) -> Option<MeterReading> {

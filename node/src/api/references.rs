@@ -5,7 +5,7 @@ use super::access::Reader;
 use super::extent::extent;
 use super::failure::Failure;
 use super::history::{Log, indexed};
-use super::query::PathParameter;
+use super::query::{PathParameter, parsed};
 use crate::event_loop::View;
 use axum::Json;
 use axum::extract::State;
@@ -23,9 +23,7 @@ pub(super) async fn references(
     PathParameter(hash): PathParameter,
 ) -> Result<Json<References>, Failure> {
     reader.check_office()?;
-    let hash: Hash = hash
-        .parse()
-        .map_err(|error| Failure::malformed(format!("invalid reference hash {hash:?}: {error}")))?;
+    let hash: Hash = parsed("reference hash", &hash)?;
     let find = move |view: &View| (view.index.reference(&hash), extent(view));
     api.read(find, move |(found, extent), log| {
         // The index keeps only the hash's beginning.

@@ -10,7 +10,7 @@ use super::Api;
 use super::access::{self, Reader};
 use super::extent::extent;
 use super::failure::Failure;
-use super::query::PathParameter;
+use super::query::{PathParameter, parsed};
 use super::readings::is_in_round;
 use crate::event_loop::View;
 use crate::panics::lock;
@@ -105,9 +105,7 @@ pub(super) async fn key(
     State(api): State<Api>,
     PathParameter(key): PathParameter,
 ) -> Result<Json<KeyStatus>, Failure> {
-    let key: PublicKey = key
-        .parse()
-        .map_err(|error| Failure::malformed(format!("invalid public key {key:?}: {error}")))?;
+    let key: PublicKey = parsed("public key", &key)?;
     let found = api.ask(move |view| {
         let state = view.ledger().state();
         let record = state.registry.keys().get(&key).cloned();

@@ -14,6 +14,7 @@ use wattle_ordered::{Map, Set};
 use wattle_reports::surplus::by_hour;
 
 use super::access::Reader;
+use super::efficiency::calendars;
 use super::failure::Failure;
 use super::history::indexed;
 use super::{Api, draft};
@@ -43,9 +44,7 @@ pub(super) async fn recent(api: &Api) -> Result<Surplus, Failure> {
     let offset = api.genesis.body().utc_offset_minutes;
     let asked = api.ask(|view| {
         let state = view.ledger().state();
-        let years = state.registry.calendars().years().iter();
-        let calendars = Vec::from_iter(years.map(|(_, it)| it.clone()));
-        (state.clock().next_settlement, view.now, calendars)
+        (state.clock().next_settlement, view.now, calendars(state))
     });
     let (settled, now, calendars) = asked.await?;
     let start_of_day =

@@ -2,7 +2,6 @@
 
 use prometheus::{HistogramOpts, HistogramVec, IntCounterVec, Opts};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 /// Histogram buckets in seconds, for requests that are served from memory, read the disk, commit an
@@ -12,7 +11,8 @@ const BUCKETS: [f64; 4] = [0.01, 0.1, 1.0, 10.0];
 /// What was served since the start.
 #[derive(Debug)]
 pub struct Traffic {
-    open: Arc<AtomicU64>,
+    /// Has one further reference for each open connection.
+    open: Arc<()>,
     pub(super) requests: IntCounterVec,
     pub(super) durations: HistogramVec,
 }
@@ -33,23 +33,16 @@ impl Default for Traffic {
 }
 
 /// An open connection; it counts until it is dropped.
-pub(super) struct ConnectionGuard(Arc<AtomicU64>);
-
-impl Drop for ConnectionGuard {
-    fn drop(&mut self) {
-        self.0.fetch_sub(1, Ordering::Relaxed);
-    }
-}
+pub(super) type ConnectionGuard = Arc<()>;
 
 impl Traffic {
     pub(super) fn connect(&self) -> ConnectionGuard {
-        self.open.fetch_add(1, Ordering::Relaxed);
-        ConnectionGuard(Arc::clone(&self.open))
+        Arc::clone(&self.open)
     }
 
     /// Connections that are open.
     pub(super) fn open(&self) -> u64 {
-        self.open.load(Ordering::Relaxed)
+        Arc::strong_count(&self.open) as u64 - 1
     }
 
     /// Counts a request under its route, like `/v1/keys/{key}`, since a path can hold anything.

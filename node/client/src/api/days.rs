@@ -148,7 +148,8 @@ impl Days {
         Days {
             participant,
             days,
-            log, ..Days::default()
+            log,
+            ..Days::default()
         }
     }
 }

@@ -6,7 +6,7 @@ use super::super::failure::Failure;
 use super::super::profile::{measured, requested_point};
 use super::super::query::Parameters;
 use super::super::{Api, body};
-use super::analyze;
+use super::{analyze, calendars};
 use axum::extract::{RawQuery, Request, State};
 use axum::http::StatusCode;
 use serde::Serialize;
@@ -69,13 +69,7 @@ impl TestPlanner {
             let now = DeliveryInterval::containing(state.clock().time);
             TestPlanner {
                 site,
-                calendars: state
-                    .registry
-                    .calendars()
-                    .years()
-                    .iter()
-                    .map(|(_, year)| year.clone())
-                    .collect(),
+                calendars: calendars(state),
                 next_evening: Date::of(now.plus(until_midnight).start(), offset),
             }
         })
