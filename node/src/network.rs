@@ -104,7 +104,7 @@ pub async fn start(
         names: config.peer_names.clone(),
     };
     let (outbound, address) = swarm::start(settings, Arc::new(deliver), stop).await?;
-    outbound.addresses().open(config);
+    outbound.addresses.open(config);
     Ok((outbound, address))
 }
 

@@ -73,7 +73,7 @@ impl Lookout {
         members.retain(|member| !connected.contains(member));
 
         let mut requests = JoinSet::new();
-        let book = self.network.addresses();
+        let book = &self.network.addresses;
         for api in members
             .into_iter()
             .filter_map(|member| book.get(member).api)

@@ -30,7 +30,7 @@ pub(super) async fn list(State(api): State<Api>) -> Result<Json<Addresses>, Fail
     let (members, _) = api.ask(members).await?;
     let mut all = Addresses::default();
     all.nodes
-        .extend(members.iter().map(|it| api.network.addresses().get(it.id)));
+        .extend(members.iter().map(|it| api.network.addresses.get(it.id)));
     let ids = members.into_iter().map(|it| it.id);
     all.unheard = api
         .ask(|view| ids.filter(|id| !view.replica.has_heard(*id)).collect())
@@ -61,7 +61,7 @@ pub(super) async fn hint(
     let network = api.network.clone();
     let recorded = tokio::task::spawn_blocking(move || {
         let node = address.node;
-        let hinted = api.network.addresses().hint(address);
+        let hinted = api.network.addresses.hint(address);
         if node == api.node {
             roster::state_address(&api.data_dir, &hinted)?;
         }
@@ -71,14 +71,14 @@ pub(super) async fn hint(
     let recorded = recorded.await.map_err(|_| Failure::stopping())?;
 
     // The operator may restart the node as soon as it has answered.
-    network.addresses().store().await;
+    network.addresses.store().await;
     recorded.map_err(|error| Failure::internal("store the address", &error))
 }
 
 /// Signs this node's current addresses. Returns the API's, if it has moved to one that the
 /// certificate does not cover. An address that the operator has stated takes precedence.
 pub(super) fn publish(api: &Api, members: &[NodeRecord]) -> Option<String> {
-    let book = api.network.addresses();
+    let book = &api.network.addresses;
     let [p2p_listen, api_listen] = *api.gossip.listen.get()?;
     let names = api.tls.as_ref().map(|it| it.names()).unwrap_or_default();
     let previous = book.get(api.node).api;
@@ -132,13 +132,13 @@ pub(super) fn of_machine(api: &Api, members: &[NodeRecord]) -> Option<String> {
         return Some(listen.to_string());
     }
     let routed = routed(api, members).map(|ip| SocketAddr::new(ip, listen.port()).to_string());
-    routed.or_else(|| api.network.addresses().get(api.node).p2p)
+    routed.or_else(|| api.network.addresses.get(api.node).p2p)
 }
 
 /// This machine's address toward the other members.
 fn routed(api: &Api, members: &[NodeRecord]) -> Option<IpAddr> {
     let others = members.iter().filter(|it| it.id != api.node);
     others
-        .filter_map(|it| api.network.addresses().get(it.id).p2p?.parse().ok())
+        .filter_map(|it| api.network.addresses.get(it.id).p2p?.parse().ok())
         .find_map(source_toward)
 }

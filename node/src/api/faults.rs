@@ -127,7 +127,7 @@ async fn detect_all(api: &Api, backup_age_max_s: u64) -> Result<Vec<Fault>, Fail
             .filter_map(|id| Some(&peers.get(id)?.health)),
     );
     for id in own.missing {
-        let address = api.network.addresses().get(id).p2p;
+        let address = api.network.addresses.get(id).p2p;
         let mut fault = fault::detect::unreachable(id);
         fault.subject = address.as_deref().map(|it| host(it).to_owned());
         all.push(fault);

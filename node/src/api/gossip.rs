@@ -147,7 +147,7 @@ impl Api {
     ) -> Result<ControlFlow<ClonePair, Duration>, Failure> {
         let (members, removed) = self.ask(addresses::members).await?;
         let health = faults::health(self, members.len()).await;
-        let book = self.network.addresses();
+        let book = &self.network.addresses;
         let connected = self.network.connected();
         let removed = Vec::from_iter(removed.iter().map(|member| member.id));
         self.track_peers(&members, &removed, &connected);
@@ -171,7 +171,7 @@ impl Api {
             head: head.await?,
         };
         let bytes = serde_json::to_vec(&message).expect("gossip is plain JSON");
-        let replies = self.network.gossip().broadcast(connected, &bytes).await;
+        let replies = self.network.gossip.broadcast(connected, &bytes).await;
 
         let replies = replies
             .into_iter()
@@ -195,7 +195,7 @@ impl Api {
     /// The address records unless these peers all have them, and their digest. They would be a
     /// large part of an idle node's traffic.
     fn records_to_send(&self, connected: &[NodeId]) -> (Vec<String>, Hash) {
-        let mut records = self.network.addresses().records();
+        let mut records = self.network.addresses.records();
         let digest = sha256(&[records.join(",").as_bytes()]);
 
         let peers = lock(&self.gossip.peers);
@@ -235,7 +235,7 @@ impl Api {
     async fn receive_gossip(self) {
         let started = Instant::now();
         let mut relay = Relay::default();
-        while let Some(call) = self.network.gossip().next().await {
+        while let Some(call) = self.network.gossip.next().await {
             // The peer repeats its message in its next round.
             let _ = contain_future(self.answer_gossip(call, &mut relay, started)).await;
         }
@@ -255,12 +255,12 @@ impl Api {
             if message.is_some() {
                 self.network.report_incompatible(from);
             }
-            self.network.gossip().respond(call, Vec::new());
+            self.network.gossip.respond(call, Vec::new());
             return Ok(());
         };
 
         let connected = self.network.connected();
-        let book = self.network.addresses();
+        let book = &self.network.addresses;
         book.learn(from, &message.addresses, &members, &connected);
         let peer = Peer {
             health: message.health,
@@ -273,7 +273,7 @@ impl Api {
         let others = relay.exchange(from, message.presence, elapsed_ms(started));
         let reply = serde_json::to_vec(&others);
         let reply = reply.expect("presences are plain JSON");
-        self.network.gossip().respond(call, reply);
+        self.network.gossip.respond(call, reply);
 
         let (size, root) = message.head;
         self.compare_ledger(from, size, root).await;

@@ -108,25 +108,24 @@ pub(super) async fn key(
     let key: PublicKey = parsed("public key", &key)?;
     let found = api.ask(move |view| {
         let state = view.ledger().state();
-        let record = state.registry.keys().get(&key).cloned();
-        let skipped = super::recovery::skipped(&state.registry, key);
-        record.map(|record| (record, state.is_frozen(&key), skipped, extent(view)))
+        let record = state.registry.keys().get(&key)?;
+        Some(KeyStatus {
+            key,
+            role: record.role,
+            next_sequence: record.sequence + 1,
+            added: record.added,
+            revoked: record.revoked,
+            frozen: state.is_frozen(&key),
+            skipped: super::recovery::skipped(&state.registry, key),
+            log: extent(view),
+        })
     });
-    let (record, frozen, skipped, log) = found.await?.ok_or_else(|| {
+    let status = found.await?.ok_or_else(|| {
         Failure::not_found(format!(
             "the key {key} is not registered; ask the registrar to add it"
         ))
     })?;
-    Ok(Json(KeyStatus {
-        key,
-        role: record.role,
-        next_sequence: record.sequence + 1,
-        added: record.added,
-        revoked: record.revoked,
-        frozen,
-        skipped,
-        log,
-    }))
+    Ok(Json(status))
 }
 
 /// `GET /v1/identifiers`.

@@ -1,7 +1,7 @@
 //! Index cursors: the matching rows in memory at query time, and the files that hold the rest. The
 //! caller reads the files, so that the event loop does not.
 
-use super::result::{self, IntervalBuilder, Outcome};
+use super::result::{self, Outcome};
 use super::row::{Key, Kind, Span, leaf_of, time_of_seal, when_of};
 use super::run::Run;
 use std::io;
@@ -109,11 +109,7 @@ impl IntervalCursor {
     /// # Errors
     /// If a file of the index cannot be read.
     pub fn intervals(self) -> io::Result<Vec<ClearedInterval>> {
-        let mut builder = IntervalBuilder::default();
-        for (interval, leaf, outcome) in self.0.rows()? {
-            builder.take(interval, leaf, outcome);
-        }
-        Ok(builder.into_intervals())
+        self.0.rows().map(result::intervals)
     }
 }
 

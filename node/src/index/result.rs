@@ -118,19 +118,15 @@ impl Outcome {
 }
 
 /// Builds intervals from outcomes in log order. A later settlement overrides an earlier one.
-#[derive(Debug, Default)]
-pub(super) struct IntervalBuilder {
-    intervals: Map<DeliveryInterval, ClearedInterval>,
-}
-
-impl IntervalBuilder {
-    pub(super) fn take(&mut self, interval: DeliveryInterval, leaf: u64, outcome: Outcome) {
+pub(super) fn intervals(rows: Vec<(DeliveryInterval, u64, Outcome)>) -> Vec<ClearedInterval> {
+    let mut intervals: Map<DeliveryInterval, ClearedInterval> = Map::new();
+    for (interval, leaf, outcome) in rows {
         let empty = || ClearedInterval {
             interval,
             pool_volume: Some(WattHours::ZERO),
             ..ClearedInterval::default()
         };
-        let cleared = self.intervals.entry(interval).or_insert_with(empty);
+        let cleared = intervals.entry(interval).or_insert_with(empty);
         cleared.leaf = leaf;
         match outcome {
             Outcome::Traded {
@@ -169,10 +165,7 @@ impl IntervalBuilder {
             Outcome::Day { .. } => {}
         }
     }
-
-    pub(super) fn into_intervals(self) -> Vec<ClearedInterval> {
-        self.intervals.into_values().collect()
-    }
+    intervals.into_values().collect()
 }
 
 /// A day of the price index out of its row.

@@ -33,9 +33,9 @@ pub struct Outbound {
     /// The peers whose version has been reported in the log.
     incompatible: Arc<Mutex<Set<NodeId>>>,
     wake: Arc<Notify>,
-    calls: Arc<Calls>,
-    gossip: Arc<Calls>,
-    addresses: Arc<AddressBook>,
+    pub(crate) calls: Arc<Calls>,
+    pub(crate) gossip: Arc<Calls>,
+    pub(crate) addresses: Arc<AddressBook>,
 }
 
 #[derive(Debug, Default)]
@@ -54,18 +54,6 @@ impl Outbound {
     /// Creates a handle without peers.
     pub(super) fn new() -> Outbound {
         Outbound::default()
-    }
-
-    pub(crate) fn calls(&self) -> &Calls {
-        &self.calls
-    }
-
-    pub(crate) fn gossip(&self) -> &Calls {
-        &self.gossip
-    }
-
-    pub(crate) fn addresses(&self) -> &AddressBook {
-        &self.addresses
     }
 
     /// Replaces the list of accepted peers.

@@ -250,8 +250,8 @@ impl Driver {
                 Some((id, stream)) = self.incoming.next() => self.on_stream(&id, stream),
                 Some(id) = self.silent.recv() => self.on_silent(&id),
                 Some((node, address)) = self.resolved.recv() => self.on_address(node, address),
-                Some(command) = outbound.calls().command() => self.on_command(command),
-                Some(command) = outbound.gossip().command() => self.on_gossip(command),
+                Some(command) = outbound.calls.command() => self.on_command(command),
+                Some(command) = outbound.gossip.command() => self.on_gossip(command),
                 () = outbound.peers_changed() => self.apply_peer_list(),
                 _ = dial.tick() => {
                     self.dial();
@@ -363,7 +363,7 @@ impl Driver {
                 continue;
             }
             let learned = if peer.prefers_learned || peer.address.is_none() {
-                self.outbound.addresses().resolved(peer.node)
+                self.outbound.addresses.resolved(peer.node)
             } else {
                 None
             };
@@ -452,12 +452,12 @@ impl Driver {
             SwarmEvent::Behaviour(BehaviourEvent::Calls(event)) => {
                 let member = |id: &PeerId| self.peers.get(id).map(|peer| peer.node);
                 self.calls
-                    .on_event(event, self.outbound.calls(), &self.outbound, member);
+                    .on_event(event, &self.outbound.calls, &self.outbound, member);
             }
             SwarmEvent::Behaviour(BehaviourEvent::Gossip(event)) => {
                 let member = |id: &PeerId| self.peers.get(id).map(|peer| peer.node);
                 self.gossip
-                    .on_event(event, self.outbound.gossip(), &self.outbound, member);
+                    .on_event(event, &self.outbound.gossip, &self.outbound, member);
             }
             _ => {}
         }

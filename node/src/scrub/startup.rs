@@ -96,7 +96,7 @@ impl Connection {
         };
         let start = async {
             let (network, _) = network::start(config, deliver, stopped).await?;
-            network.addresses().maintain(&[], &[]).await;
+            network.addresses.maintain(&[], &[]).await;
             anyhow::Ok(network)
         };
         let runtime = tokio::runtime::Handle::current();

@@ -69,9 +69,9 @@ impl Leases {
         });
         let server = Arc::clone(&leases);
         tokio::spawn(async move {
-            while let Some(call) = server.network.calls().next().await {
+            while let Some(call) = server.network.calls.next().await {
                 if let Some(response) = server.respond(&call).await {
-                    server.network.calls().respond(call, response);
+                    server.network.calls.respond(call, response);
                 }
             }
         });
@@ -137,7 +137,7 @@ impl Leases {
         let request = serde_json::to_vec(&request).expect("a record has only text keys");
         let responses = self
             .network
-            .calls()
+            .calls
             .broadcast(self.network.connected(), &request)
             .await;
         let mut slot = self.slot(webhook).await;

@@ -198,7 +198,7 @@ fn clone(api: &Api, members: &[NodeRecord]) -> Option<Fault> {
     let has_joined = members
         .iter()
         .filter(|it| it.id != api.node)
-        .any(|it| api.network.addresses().get(it.id).p2p.as_ref() == Some(&pair.stopping));
+        .any(|it| api.network.addresses.get(it.id).p2p.as_ref() == Some(&pair.stopping));
 
     let fault = Fault::new(FaultCode::NodeCloned, Some(api.node));
     (!has_joined).then(|| fault.about(format!("{},{}", pair.continuing, pair.stopping)))
