@@ -319,7 +319,7 @@ impl Client {
 
     /// Uploads an evidence file for a node to store; needs credentials.
     pub fn give_evidence(&self, file: &[u8]) -> Result<EvidenceGiven, ClientError> {
-        self.post("/v1/evidence", true, file, Duration::ZERO, Response::json)
+        self.post("/v1/evidence", true, file, Response::json)
     }
 
     /// Reports a meter fault to the first node that responds. An empty text clears the notice.
@@ -332,7 +332,6 @@ impl Client {
             &MeterNotice::target(meter, text),
             true,
             text.as_bytes(),
-            Duration::ZERO,
             Response::empty,
         )
     }
@@ -344,7 +343,7 @@ impl Client {
 
     /// A ticket with which a browser reads what this client's key may read.
     pub fn session(&self) -> Result<SessionTicket, ClientError> {
-        self.post("/v1/sessions", true, &[], Duration::ZERO, Response::json)
+        self.post("/v1/sessions", true, &[], Response::json)
     }
 
     /// Confirms the current time, which ends a hold after an outage; needs a registrar or treasurer
@@ -354,7 +353,7 @@ impl Client {
             "/v1/time?time_ms={}&hold_month_close={hold_month_close}",
             now.0
         );
-        self.post(&target, true, &[], Duration::ZERO, Response::empty)
+        self.post(&target, true, &[], Response::empty)
     }
 
     /// The offices' and the nodes' keys, and those that this client's credentials may see.
@@ -501,7 +500,7 @@ impl Client {
     pub fn install_certificate(&self, pem: &[u8]) -> Result<(), ClientError> {
         let hash = wattle_formats::hash::sha256(&[pem]);
         let target = format!("/v1/tls-certificate?sha256={hash}");
-        self.post(&target, true, pem, Duration::ZERO, Response::empty)
+        self.post(&target, true, pem, Response::empty)
     }
 
     /// What a meter has reported for the end of an interval; needs credentials.

@@ -10,6 +10,7 @@ use crate::api::EventOutcome;
 use crate::client::{Client, ClientError, Outcome, Refusal};
 use crate::outbox::{Damaged, Outbox, OutboxError};
 use crate::receipts::Receipts;
+use std::fs::File;
 use std::io;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -265,13 +266,16 @@ impl<'a> Sender<'a> {
     /// # Errors
     /// If the key's send lock, its status or the outbox is unavailable.
     pub fn list_discarded(&self, key: &SigningKey) -> Result<(), SendError> {
-        let _turn = self
-            .outbox
-            .acquire_send_lock(&key.public(), self.patience)?
-            .ok_or_else(|| self.pending())?;
+        let _turn = self.take_turn(key)?;
         self.check_outbox(&key.public())?;
         self.outbox.collect(self.client, (self.park, key), false)?;
         Ok(())
+    }
+
+    /// Waits for a key's send lock, which is held until the file is dropped.
+    fn take_turn(&self, key: &SigningKey) -> Result<File, SendError> {
+        let turn = self.outbox.acquire_send_lock(&key.public(), self.patience);
+        turn?.ok_or_else(|| self.pending())
     }
 
     fn check_outbox(&self, key: &PublicKey) -> Result<(), SendError> {
@@ -282,7 +286,7 @@ impl<'a> Sender<'a> {
     }
 
     fn requeue(&self, key: &SigningKey) -> Result<Vec<SignedEvent>, SendError> {
-        let discarded = self.outbox.requeue(self.client, (self.park, key))?;
+        let discarded = self.outbox.collect(self.client, (self.park, key), true)?;
         if !discarded.is_empty() {
             self.report_progress(&Progress::Discarded(discarded.len()));
         }
@@ -295,16 +299,9 @@ impl<'a> Sender<'a> {
     /// The [`SendError`] of the first event that gets no outcome. A permanently rejected event is
     /// removed from the outbox, and sending continues with the next.
     pub fn send_waiting(&self, key: &SigningKey) -> Result<(), SendError> {
-        match self
-            .outbox
-            .acquire_send_lock(&key.public(), self.patience)?
-        {
-            Some(_turn) => {
-                self.check_outbox(&key.public())?;
-                self.send_queue(key, None).map(|_| ())
-            }
-            None => Err(self.pending()),
-        }
+        let _turn = self.take_turn(key)?;
+        self.check_outbox(&key.public())?;
+        self.send_queue(key, None).map(|_| ())
     }
 
     /// Sends an already signed event until it has an outcome or the timeout expires. If it must be

@@ -1,7 +1,5 @@
 //! Load profiles and efficiency analysis. All requests need credentials.
 
-use std::time::Duration;
-
 use serde::de::DeserializeOwned;
 use wattle_formats::hash::sha256;
 use wattle_formats::registration::ParticipantId;
@@ -71,7 +69,7 @@ impl Client {
         json: &[u8],
     ) -> Vec<(String, Result<(), ClientError>)> {
         let send = |node: Client| {
-            let result = node.post(target, true, json, Duration::ZERO, Response::empty);
+            let result = node.post(target, true, json, Response::empty);
             (node.url().to_owned(), result)
         };
         self.each_node().map(send).collect()

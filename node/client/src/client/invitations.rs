@@ -1,7 +1,5 @@
 //! Invitations. Managing them needs credentials, but accepting one does not.
 
-use std::time::Duration;
-
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::{codec, hex};
 
@@ -21,7 +19,7 @@ impl Client {
         let holder = participant.map_or("office=true".to_owned(), |id| format!("participant={id}"));
         let hours = hours.map_or_else(String::new, |hours| format!("&hours={hours}"));
         let target = format!("/v1/invitations?{holder}{hours}");
-        self.post(&target, true, &[], Duration::ZERO, Response::json)
+        self.post(&target, true, &[], Response::json)
     }
 
     /// The invitations on one node. [`Client::each_node`] reaches the others.
@@ -32,7 +30,7 @@ impl Client {
     /// Cancels an invitation on the node that issued it.
     pub fn cancel_invitation(&self, id: &str) -> Result<(), ClientError> {
         let target = format!("/v1/invitations/{id}/cancel");
-        self.post(&target, true, &[], Duration::ZERO, Response::empty)
+        self.post(&target, true, &[], Response::empty)
     }
 
     /// The tenant whom an invitation is for, as its page states it. `None` stands for the office.
@@ -54,6 +52,6 @@ impl Client {
     ) -> Result<JoinProgress, ClientError> {
         let body = serde_json::to_vec(request).expect("a request is plain JSON");
         let target = format!("/join/{id}/request");
-        self.post(&target, false, &body, Duration::ZERO, Response::json)
+        self.post(&target, false, &body, Response::json)
     }
 }

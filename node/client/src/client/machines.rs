@@ -1,7 +1,5 @@
 //! Requests about the park's machines: addresses, faults, certificates and backups.
 
-use std::time::Duration;
-
 use serde::Serialize;
 use wattle_formats::export::unsealed;
 use wattle_formats::export::{FILE_BYTES_MAX, gzip};
@@ -56,7 +54,7 @@ impl Client {
     pub fn install_certificate_ignoring_clock(&self, pem: &[u8]) -> Result<(), ClientError> {
         let hash = sha256(&[pem]);
         let target = format!("/v1/tls-certificate?sha256={hash}&ignore_clock=true");
-        self.post(&target, true, pem, Duration::ZERO, Response::empty)
+        self.post(&target, true, pem, Response::empty)
     }
 
     /// Reports a round of a backup.
@@ -84,6 +82,6 @@ impl Client {
     fn post_json(&self, path: &str, value: &impl Serialize) -> Result<(), ClientError> {
         let body = serde_json::to_vec(value).expect("a request is plain JSON");
         let target = format!("{path}?sha256={}", sha256(&[&body]));
-        self.post(&target, true, &body, Duration::ZERO, Response::empty)
+        self.post(&target, true, &body, Response::empty)
     }
 }

@@ -166,19 +166,18 @@ impl Client {
         }
     }
 
-    /// Posts a body, which the node may take `hold` longer than usual to respond to.
     pub(super) fn post<T>(
         &self,
         target: &str,
         private: bool,
         body: &[u8],
-        hold: Duration,
         parse: impl Fn(&mut Response) -> ParseResult<T>,
     ) -> Result<T, ClientError> {
         let headers = self.signature("POST", target, private)?;
-        self.post_with(target, &headers, body, hold, parse)
+        self.post_with(target, &headers, body, Duration::ZERO, parse)
     }
 
+    /// Posts a body, which the node may take `hold` longer than usual to respond to.
     pub(super) fn post_with<T>(
         &self,
         target: &str,

@@ -117,18 +117,8 @@ impl Outbox {
         serde_json::from_slice(&bytes).unwrap_or_default()
     }
 
-    /// Queues and returns a key's events that a restore discarded, once per restore. The caller
-    /// holds the key's send lock.
-    pub(crate) fn requeue(
-        &self,
-        client: &Client,
-        who: (Hash, &SigningKey),
-    ) -> Result<Vec<SignedEvent>, OutboxError> {
-        self.collect(client, who, true)
-    }
-
     /// Lists a key's events that a restore discarded, once per restore. With `should_queue`, it
-    /// also queues and returns those that need no decision.
+    /// also queues and returns those that need no decision. The caller holds the key's send lock.
     pub(crate) fn collect(
         &self,
         client: &Client,

@@ -20,10 +20,7 @@ impl Sender<'_> {
     /// # Errors
     /// [`SendError`].
     pub fn fill_gap(&self, key: &SigningKey) -> Result<(), SendError> {
-        let turn = self
-            .outbox
-            .acquire_send_lock(&key.public(), self.patience)?;
-        let _turn = turn.ok_or_else(|| self.pending())?;
+        let _turn = self.take_turn(key)?;
         let first = self.outbox.first_of(&key.public())?;
         first.map_or(Ok(()), |first| self.close_gap(key, &first).map(drop))
     }
