@@ -102,10 +102,7 @@ impl DeviceAddress {
     }
 
     pub(crate) fn place(&self) -> Result<ParsedAddress, DeviceError> {
-        parse(&self.at).map_err(|reason| DeviceError::Address {
-            at: self.at.clone(),
-            reason,
-        })
+        parse(&self.at).map_err(|reason| DeviceError::address(&self.at, reason))
     }
 }
 

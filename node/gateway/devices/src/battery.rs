@@ -178,10 +178,7 @@ impl BatteryAt {
         image: &Image,
         base: u16,
     ) -> Result<Option<Battery>, String> {
-        let value = |point: &Option<Point>| match point {
-            Some(point) => point.value(image, base),
-            None => Ok(None),
-        };
+        let value = |point: &Option<Point>| image.value(point.as_ref(), base);
         let capacity = value(&self.capacity)?;
         let level = self.level.value(image, base)?;
         // Hybrid-ready inverters list an absent battery with a rated power of 0.
@@ -201,14 +198,6 @@ impl BatteryAt {
             power_w: value(&self.power)?,
             backup_level: backup_level.filter(|level| *level <= 100),
         }))
-    }
-
-    /// The rated power in watts, if the profile has a point for it.
-    pub(crate) fn full(&self, image: &Image, base: u16) -> Result<Option<i64>, String> {
-        match &self.full {
-            Some(full) => full.value(image, base),
-            None => Ok(None),
-        }
     }
 
     /// The writes for a setpoint, or for a release if `order` is `None`.

@@ -199,6 +199,12 @@ pub enum DeviceError {
 }
 
 impl DeviceError {
+    /// The error for an address that cannot be used.
+    pub(crate) fn address(at: &str, reason: String) -> DeviceError {
+        let at = at.to_owned();
+        DeviceError::Address { at, reason }
+    }
+
     /// The error for a profile that cannot be used.
     pub(crate) fn profile(name: impl ToString, reason: impl ToString) -> DeviceError {
         DeviceError::Profile {

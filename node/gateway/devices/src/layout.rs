@@ -213,10 +213,7 @@ impl Layout {
             let register = point.register(*direction, image, base)?;
             snapshot.registers.extend(register);
         }
-        let value = |point: &Option<Point>| match point {
-            Some(point) => point.value(image, base),
-            None => Ok(None),
-        };
+        let value = |point: &Option<Point>| image.value(point.as_ref(), base);
         snapshot.power_w = value(&self.power)?;
         snapshot.grid_w = value(&self.grid)?;
         if let Some(battery) = &self.battery {

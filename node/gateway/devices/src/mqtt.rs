@@ -134,10 +134,7 @@ impl Listener {
                 first = format!("{first:?}"),
                 other = format!("{other:?}")
             );
-            return Err(DeviceError::Address {
-                at: self.at.clone(),
-                reason,
-            });
+            return Err(DeviceError::address(&self.at, reason));
         }
         if let Some((arrival, report)) = state.report_after(self.consumed) {
             self.consumed = Some(*arrival);

@@ -25,6 +25,11 @@ impl Image {
             words.get(from..from + usize::from(count))
         })
     }
+
+    /// The value of a point that a profile may omit.
+    pub(crate) fn value(&self, point: Option<&Point>, base: u16) -> Result<Option<i64>, String> {
+        point.map_or(Ok(None), |point| point.value(self, base))
+    }
 }
 
 /// A value in registers, as a profile describes it.

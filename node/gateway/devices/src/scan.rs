@@ -60,10 +60,7 @@ impl FromStr for ScanTarget {
     type Err = DeviceError;
 
     fn from_str(text: &str) -> Result<ScanTarget, DeviceError> {
-        let kind = parse(text).map_err(|reason| DeviceError::Address {
-            at: text.to_owned(),
-            reason,
-        })?;
+        let kind = parse(text).map_err(|reason| DeviceError::address(text, reason))?;
         // Huawei's plant and building controllers respond as unit 0.
         let units = match kind {
             TargetKind::Serial(_) => (1..=3).collect(),

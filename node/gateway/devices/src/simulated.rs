@@ -190,10 +190,7 @@ impl Simulated {
         quirks: Quirks,
         shown: impl Fn() -> Snapshot + Send + Sync + 'static,
     ) -> Result<Simulated, DeviceError> {
-        let number = meter_number(number).map_err(|reason| DeviceError::Address {
-            at: number.to_owned(),
-            reason,
-        })?;
+        let number = meter_number(number).map_err(|reason| DeviceError::address(number, reason))?;
         let common = SharedState::new(quirks, Arc::new(shown));
         let (listener, socket) = listen(common.quirks.port).await?;
         let serving = dlt645::serve(listener, common.clone(), number_bytes(&number));

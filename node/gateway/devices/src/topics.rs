@@ -104,10 +104,7 @@ impl Topics {
         if let Some(direction) = place.options.counts {
             topics
                 .count(direction)
-                .map_err(|reason| DeviceError::Address {
-                    at: place.at.clone(),
-                    reason,
-                })?;
+                .map_err(|reason| DeviceError::address(&place.at, reason))?;
         }
         Ok(topics)
     }

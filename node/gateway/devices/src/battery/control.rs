@@ -48,7 +48,7 @@ impl BatteryAt {
         let needed = self.needs(writes).map(|(at, words)| (false, at, words));
         let spans = join(needed.collect(), base, REQUEST_REGISTERS_MAX);
         let image = bus.image(unit, RegisterTable::Holding, &spans).await?;
-        let full = self.full(&image, base).map_err(odd)?;
+        let full = image.value(self.full.as_ref(), base).map_err(odd)?;
         let mut plan = Vec::new();
         for write in writes {
             let words = write.words(order, full, &image, base).map_err(odd)?;

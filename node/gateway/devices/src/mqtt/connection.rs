@@ -44,10 +44,7 @@ pub(super) struct Broker {
 impl Broker {
     /// Loads the credentials and CAs that an address names.
     pub(super) fn new(place: &ParsedAddress) -> Result<Broker, DeviceError> {
-        let invalid = |reason| DeviceError::Address {
-            at: place.at.clone(),
-            reason,
-        };
+        let invalid = |reason| DeviceError::address(&place.at, reason);
         let Line::Tcp { host, port } = place.line.clone() else {
             return Err(invalid(tr!("the broker host is missing")));
         };
