@@ -129,14 +129,9 @@ fn record(
 
 fn failure(error: FollowError) -> Failure {
     match error {
-        FollowError::Fetch { what, source } => {
-            let mut failure = Failure::from(source);
-            if let Failure::Described(told) = &mut failure {
-                told.chain
-                    .insert(0, tr!("cannot fetch the other ledger's {what}", what));
-            }
-            failure.with_next(tr!("check --from"))
-        }
+        FollowError::Fetch { what, source } => Failure::from(source)
+            .with_context(tr!("cannot fetch the other ledger's {what}", what))
+            .with_next(tr!("check --from")),
         FollowError::Refused { .. } => Failure::of(
             Exit::Verification,
             &error,

@@ -354,8 +354,7 @@ fn draft(
         .unwrap_or(defaults::UTC_OFFSET_MINUTES);
     if offset % 15 != 0 {
         let what = tr!("invalid UTC offset: expected a multiple of 15 minutes");
-        return Err(Failure::new(
-            Exit::Usage,
+        return Err(Failure::usage(
             what,
             tr!("use --utc-offset-minutes 480 for China"),
         ));

@@ -10,7 +10,6 @@ use super::args::PlanArgs;
 use super::{show, signers};
 use crate::shared::changes::review::warn;
 use crate::shared::client::park::REGISTRAR_KEY;
-use crate::shared::client::restore::rejected;
 use crate::shared::exports::backup::source::Source;
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
@@ -65,7 +64,7 @@ pub(super) fn run(
     folder::write_new(&args.out, &plan.to_file(), false)?;
     show(&plan, &args.out, output)?;
     if let Err(rejection) = source.ledger.state().registry.authorize(&plan) {
-        return Err(rejected(rejection).with_next(tr!(
+        return Err(Failure::from(rejection).with_next(tr!(
             "add the signatures of keys that were active at the time of the backup: wattle \
              recovery sign {} --with FILE",
             shown::path(&args.out)
@@ -112,7 +111,7 @@ fn restore_machines(
         .registry
         .authorize(&source.signed(Vec::new()))
         .map_err(|rejection| {
-            rejected(rejection).with_next(tr!(
+            Failure::from(rejection).with_next(tr!(
                 "add --with FILE for the registrar or recovery key that was active at the time \
                      of the backup, or choose a newer backup"
             ))

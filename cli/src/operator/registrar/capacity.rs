@@ -19,7 +19,7 @@ use crate::shared::arguments::time_argument::{Moment, Month};
 use crate::shared::arguments::values::demand;
 use crate::shared::changes::review::ReviewArgs;
 use crate::shared::client::park::Park;
-use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::failure::Failure;
 
 /// `wattle registrar capacity …`.
 #[derive(Debug, Subcommand)]
@@ -267,8 +267,7 @@ fn contract(args: &ContractArgs, park: &Park<'_>, registry: &Registry) -> Result
     let id = PointId(args.point);
     let known = registry.points.iter().find(|known| known.point.id == id);
     let begins = known.map(|known| known.point.from).ok_or_else(|| {
-        Failure::new(
-            Exit::Usage,
+        Failure::usage(
             tr!("point {} is not registered", id.0),
             "wattle park list points",
         )

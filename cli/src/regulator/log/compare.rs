@@ -417,14 +417,7 @@ fn genesis(args: &CompareArgs, settings: &Settings, sides: [&Side; 2]) -> Result
 }
 
 fn named(path: &Path, error: &dyn std::error::Error) -> Failure {
-    let mut failure = Failure::of(
-        Exit::Failure,
-        error,
-        tr!("get a new copy from the original source"),
-    );
-    if let Failure::Described(told) = &mut failure {
-        told.chain
-            .insert(0, tr!("{} cannot be read", path.display()));
-    }
-    failure
+    let what = tr!("{} cannot be read", path.display());
+    let next = tr!("get a new copy from the original source");
+    Failure::of(Exit::Failure, error, next).with_context(what)
 }

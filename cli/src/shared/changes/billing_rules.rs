@@ -57,9 +57,8 @@ pub(crate) fn installed_meter(
     billing: &RegisteredBilling,
     id: u32,
 ) -> Result<&InstalledMeter, Failure> {
-    let unknown = Rejection::UnknownMeter;
     let found = billing.meters.iter().find(|meter| meter.meter.0 == id);
-    found.ok_or_else(|| Failure::refusal(unknown.code(), unknown.name(), unknown.sentence()))
+    found.ok_or_else(|| Rejection::UnknownMeter.into())
 }
 
 pub(crate) fn load(

@@ -737,12 +737,11 @@ fn print_progress(progress: &Progress<'_>, again: &str) {
 pub(super) fn unknown_key(key: &PublicKey, error: ClientError, settings: &Settings) -> Failure {
     match error {
         ClientError::Problem(problem) if problem.status == 404 => {
-            let unknown = Rejection::UnknownKey;
             let mut next = tr!("ask the park's registrar to add the key {}", key);
             if let Some(repair) = settings.data_dir().ok().and_then(secret::repair_remedy) {
                 next = tr!("{0}; {1}", next, repair);
             }
-            Failure::refusal(unknown.code(), unknown.name(), unknown.sentence()).with_next(next)
+            Failure::from(Rejection::UnknownKey).with_next(next)
         }
         other => other.into(),
     }

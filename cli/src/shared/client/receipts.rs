@@ -92,12 +92,8 @@ pub(crate) fn parse(path: &Path, bytes: &[u8]) -> Result<Promise, Failure> {
             "specify a file in receipts/, or a proof created by: wattle receipt prove RECEIPT \
              --out FILE"
         );
-        let mut failure = Failure::of(Exit::Failure, &error, &next);
-        if let Failure::Described(told) = &mut failure {
-            let what = tr!("{} is not a receipt or an inclusion proof", path.display());
-            told.chain.insert(0, what);
-        }
-        failure
+        let what = tr!("{} is not a receipt or an inclusion proof", path.display());
+        Failure::of(Exit::Failure, &error, next).with_context(what)
     })
 }
 

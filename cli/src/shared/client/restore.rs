@@ -7,7 +7,6 @@ pub(crate) mod replay;
 use std::path::Path;
 
 use wattle_client::export::ExportError;
-use wattle_formats::rejection::Rejection;
 use wattle_verify::recovery::Lineage;
 
 use crate::shared::client::park::Park;
@@ -34,12 +33,4 @@ pub(crate) fn failure(error: ExportError, out: &Path, settings: &Settings) -> Fa
         Some(restore) => verified::discarded_entries_failure(restore.size, size),
         None => error.into(),
     }
-}
-
-pub(crate) fn nodes_too_old() -> Failure {
-    rejected(Rejection::NodesTooOld)
-}
-
-pub(crate) fn rejected(rejection: Rejection) -> Failure {
-    Failure::refusal(rejection.code(), rejection.name(), rejection.sentence())
 }

@@ -68,12 +68,8 @@ pub(crate) fn read_genesis(path: &Path) -> Result<Genesis, Failure> {
         } else {
             tr!("get a new copy of the `genesis` file from the park's administrator")
         };
-        let mut failure = Failure::of(Exit::Failure, &error, next);
-        if let Failure::Described(told) = &mut failure {
-            let what = tr!("invalid genesis file {}", path.display());
-            told.chain.insert(0, what);
-        }
-        failure
+        let what = tr!("invalid genesis file {}", path.display());
+        Failure::of(Exit::Failure, &error, next).with_context(what)
     })
 }
 

@@ -105,12 +105,7 @@ pub(crate) fn open_any<'a>(
             }
             _ => Exit::Verification,
         };
-        let mut failure = Failure::of(exit, &error, "");
-        if let Failure::Described(told) = &mut failure {
-            told.chain
-                .insert(0, tr!("{} cannot be used", export.display()));
-        }
-        failure
+        Failure::of(exit, &error, "").with_context(tr!("{} cannot be used", export.display()))
     })
 }
 
@@ -229,11 +224,7 @@ pub(crate) fn read(path: &Path) -> Result<Option<Resumed>, Failure> {
     let useless = |error| {
         let what = tr!("{} cannot be used", path.display());
         let next = tr!("choose another --resume file, or omit it to verify the full export");
-        let mut failure = Failure::of(Exit::Failure, &error, &next);
-        if let Failure::Described(told) = &mut failure {
-            told.chain.insert(0, what);
-        }
-        failure
+        Failure::of(Exit::Failure, &error, &next).with_context(what)
     };
     loop {
         let read = file
@@ -361,16 +352,9 @@ fn unchecked_verdict<'a>(claims: impl Iterator<Item = &'a Finding>) -> Failure {
 
 pub(crate) fn read_policy(path: &Path) -> Result<Policy, Failure> {
     Policy::from_file(&folder::read(path)?).map_err(|error| {
-        let mut failure = Failure::of(
-            Exit::Failure,
-            &error,
-            tr!("get a new copy of the policy from a source that you trust"),
-        );
-        if let Failure::Described(told) = &mut failure {
-            told.chain
-                .insert(0, tr!("invalid policy file {}", path.display()));
-        }
-        failure
+        let what = tr!("invalid policy file {}", path.display());
+        let next = tr!("get a new copy of the policy from a source that you trust");
+        Failure::of(Exit::Failure, &error, next).with_context(what)
     })
 }
 

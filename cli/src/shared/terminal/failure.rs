@@ -80,6 +80,14 @@ impl Failure {
         self
     }
 
+    /// Puts `what` first, so that the earlier message becomes its cause.
+    pub(crate) fn with_context(mut self, what: String) -> Failure {
+        if let Failure::Described(told) = &mut self {
+            told.chain.insert(0, what);
+        }
+        self
+    }
+
     /// A failure without further causes.
     pub(crate) fn new(exit: Exit, what: impl Into<String>, next: impl Into<String>) -> Failure {
         Failure::with_causes(exit, vec![what.into()], next.into())
@@ -115,6 +123,20 @@ impl Failure {
     /// Whether this is a usage error.
     pub(crate) fn is_usage(&self) -> bool {
         matches!(self, Failure::Described(told) if told.exit == Exit::Usage)
+    }
+
+    /// Whether no node answered, or the park could not commit.
+    pub(crate) fn is_outage(&self) -> bool {
+        matches!(self, Failure::Described(told)
+            if matches!(told.exit, Exit::Unreachable | Exit::NoQuorum))
+    }
+
+    /// What went wrong and its causes, in one line and without the next step.
+    pub(crate) fn cause(&self) -> String {
+        match self {
+            Failure::Described(told) => told.chain.join(": "),
+            Failure::BrokenPipe | Failure::Explained(_) => String::new(),
+        }
     }
 
     /// Converts an error and its causes. If the message has the form "what happened; what to do
@@ -384,12 +406,7 @@ impl From<ExportError> for Failure {
             return told;
         };
         // The exit code and the next step come from the underlying client error.
-        let mut failure = Failure::from(source);
-        if let Failure::Described(told) = &mut failure {
-            told.chain
-                .insert(0, tr!("cannot download ledger file {}", path));
-        }
-        failure
+        Failure::from(source).with_context(tr!("cannot download ledger file {}", path))
     }
 }
 

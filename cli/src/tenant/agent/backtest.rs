@@ -16,7 +16,7 @@ use super::args::BacktestArgs;
 use super::months::{self, StrategyResult};
 use super::site;
 use crate::shared::files::{meter_file, published, tariff_file};
-use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 
 /// The UTC offset of China's single time zone, which its tariffs use.
@@ -214,8 +214,7 @@ impl<'a> Meters<'a> {
     /// The load and the generation.
     fn series(&self, file: &MeterFile) -> Result<(Series, Option<Series>), Failure> {
         let load = sum(file, self.used.iter().copied())?.ok_or_else(|| {
-            Failure::new(
-                Exit::Usage,
+            Failure::usage(
                 tr!("the file has no load meter"),
                 tr!("specify what the meter measures with --as"),
             )

@@ -104,8 +104,7 @@ fn proof(
             tr!("ask the sender which event the proof should cover"),
         ));
     };
-    let event = SignedEvent::parse(&signed)
-        .map_err(|refusal| Failure::refusal(refusal.code(), refusal.name(), refusal.sentence()))?;
+    let event = SignedEvent::parse(&signed)?;
     let shown = ProofSummary {
         origin: checkpoint.origin().to_owned(),
         size: checkpoint.size(),

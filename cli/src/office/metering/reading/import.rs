@@ -112,9 +112,8 @@ pub(super) fn run(
             reports.push(report);
             checked
         });
-        if let Err(Failure::Described(mut told)) = done {
-            told.chain[0].insert_str(0, &format!("{}: ", args.file.display()));
-            failures.push(Failure::Described(told));
+        if let Err(failure @ Failure::Described(_)) = done {
+            failures.push(failure.with_subject(&args.file.display().to_string()));
         }
     };
     // Daily and monthly energy continues a register, so those files are imported in order of time.
@@ -511,13 +510,12 @@ fn mapping(args: &ImportArgs, profile: &Profile) -> Mapping {
 /// After an outage, advises repeating the command. That is safe, because everything sent so far is
 /// either recorded or in the outbox.
 fn with_resume_hint(failure: Failure) -> Failure {
-    match &failure {
-        Failure::Described(told) if matches!(told.exit, Exit::Unreachable | Exit::NoQuorum) => {
-            let next = tr!("repeat the command when the park is reachable to resume the import");
-            failure.with_next(next)
-        }
-        _ => failure,
+    if !failure.is_outage() {
+        return failure;
     }
+    failure.with_next(tr!(
+        "repeat the command when the park is reachable to resume the import"
+    ))
 }
 
 impl Report {

@@ -15,7 +15,7 @@ use super::import;
 use super::profile::Profile;
 use crate::shared::client::park::Park;
 use crate::shared::files::settings::Settings;
-use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 
 /// The polling interval. A file that is unchanged between two scans counts as complete.
@@ -189,14 +189,4 @@ fn move_to(file: &Path, folder: &str, why: Option<&str>) -> Result<(), Failure> 
         fs::write(&note, why).map_err(|error| Failure::file("write", &note, &error))?;
     }
     Ok(())
-}
-
-impl Failure {
-    /// Whether the park is unreachable or has no quorum, so that a later retry may succeed.
-    fn is_outage(&self) -> bool {
-        match self {
-            Failure::Described(told) => matches!(told.exit, Exit::Unreachable | Exit::NoQuorum),
-            Failure::BrokenPipe | Failure::Explained(_) => false,
-        }
-    }
 }

@@ -153,10 +153,7 @@ impl Setup<'_> {
                 return Ok(None);
             }
             let grant = self.result_of::<Grant>(Step::ConfirmBrowser(code.to_owned()));
-            grant.map(Some).map_err(|failure| match failure {
-                Failure::Described(told) => told.chain.join(": "),
-                Failure::BrokenPipe | Failure::Explained(_) => String::new(),
-            })
+            grant.map(Some).map_err(|failure| failure.cause())
         };
 
         let prompt = tr!("Join on that page, and type the code that it shows:");

@@ -34,7 +34,6 @@ use crate::operator::node::join::service;
 use crate::operator::node::members::OFFICE_PORT;
 use crate::shared::changes::review::warn;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::shared::client::restore::rejected;
 use crate::shared::client::trust::{self, GENESIS_FILE};
 use crate::shared::exports::backup::source::Source;
 use crate::shared::files::settings::Settings;
@@ -272,7 +271,7 @@ impl Restore<'_> {
                 copies.add(member.name(), place, Ok(source));
                 return None;
             }
-            Some(Err(failure)) => copies::cause(&failure),
+            Some(Err(failure)) => failure.cause(),
             None => tr!("the passphrase is forgotten"),
         };
         Some(tr!(
@@ -346,7 +345,7 @@ impl Restore<'_> {
         };
         let authorized = registry.authorize(&chosen.source.signed(Vec::new()));
         authorized.map_err(|rejection| {
-            rejected(rejection).with_next(tr!(
+            Failure::from(rejection).with_next(tr!(
                 "use the keys that were active at the time of the backup, or add \
                  --forgot-passphrase with the recovery key's file"
             ))

@@ -7,13 +7,13 @@ use wattle_client::api::Registry;
 use wattle_formats::edition::READING_PERIODS;
 use wattle_formats::event::Action;
 use wattle_formats::record::{HandReadPool, RECORD_EDITION, Record};
+use wattle_formats::rejection::Rejection;
 use wattle_office::plan::reading_rule::{self, RuleChange};
 use wattle_office::review::Impact;
 
 use super::super::args::{StartArgs, Switch};
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
 use crate::shared::client::records::NodeRecords;
-use crate::shared::client::restore::nodes_too_old;
 use crate::shared::terminal::failure::Failure;
 
 #[derive(Default)]
@@ -42,7 +42,7 @@ impl HandReadings {
         if edition < READING_PERIODS {
             // Under an earlier edition, the ledger would accept the records and ignore them.
             return if is_asked {
-                Err(nodes_too_old())
+                Err(Rejection::NodesTooOld.into())
             } else {
                 Ok(planned)
             };

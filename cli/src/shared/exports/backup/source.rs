@@ -21,7 +21,6 @@ use wattle_words::moment::minute_text;
 use super::generations::{self, Generation};
 use super::{destination, full};
 use crate::shared::changes::review::warn;
-use crate::shared::client::restore::rejected;
 use crate::shared::client::trust::{self, GENESIS_FILE};
 use crate::shared::exports::ledger_copy::LedgerCopy;
 use crate::shared::exports::verified;
@@ -194,11 +193,7 @@ impl Source {
     pub(crate) fn plan(&self, voters: Vec<NodeRecord>) -> Result<Request, Failure> {
         let plan = self.signed(voters);
         let restore = plan.operation.restore().expect("a plan is a restore");
-        self.ledger
-            .state()
-            .registry
-            .check_restore(restore)
-            .map_err(rejected)?;
+        self.ledger.state().registry.check_restore(restore)?;
         Ok(plan)
     }
 

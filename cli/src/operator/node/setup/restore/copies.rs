@@ -263,7 +263,7 @@ impl Copies {
         }
         for damaged in &self.damaged {
             let name = printable(&damaged.name);
-            let text = tr!("{0} cannot be used: {1}", name, cause(&damaged.failure));
+            let text = tr!("{0} cannot be used: {1}", name, damaged.failure.cause());
             match &damaged.claim {
                 Some(claim) if claim.origin != origin => {}
                 Some(claim) if claim.entries <= chosen.source.ledger.size() => warn(&text),
@@ -292,11 +292,4 @@ fn places(from: &Path) -> Result<Vec<(String, PathBuf)>, Failure> {
         places.push((GIVEN.to_owned(), from.to_owned()));
     }
     Ok(places)
-}
-
-pub(super) fn cause(failure: &Failure) -> String {
-    match failure {
-        Failure::Described(told) => told.chain.join(": "),
-        Failure::BrokenPipe | Failure::Explained(_) => String::new(),
-    }
 }
