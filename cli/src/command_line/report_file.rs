@@ -175,11 +175,7 @@ impl ReportFile {
 
 /// Durably copies a file to the first free name beside it, for its owner alone.
 fn keep_copy(path: &Path) -> io::Result<PathBuf> {
-    let numbered = |number: u32| {
-        let mut name = path.as_os_str().to_owned();
-        name.push(format!(".{COPY_EXTENSION}{number}"));
-        PathBuf::from(name)
-    };
+    let numbered = |number: u32| path.with_added_extension(format!("{COPY_EXTENSION}{number}"));
     let copy = (1..).map(numbered).find(|it| !it.exists());
     let copy = copy.expect("a directory has a free name");
 

@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::durable;
 use wattle_formats::event::Action;
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::{PublicKey, SigningKey};
@@ -58,8 +57,7 @@ pub(crate) fn run(
             let mut request = read(file)?;
             for path in with {
                 request.approve(&secret::read_key(settings, path)?);
-                durable::replace(file, &request.to_file())
-                    .map_err(|error| Failure::file("write", file, &error))?;
+                folder::replace(file, &request.to_file())?;
             }
             show(&request, file, output)
         }

@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 use clap::Subcommand;
 use serde::Serialize;
 use tr::tr;
-use wattle_client::retrying;
 use wattle_formats::event::{Action, rotation_message};
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::registration::{MeterId, Role};
 use wattle_formats::rejection::Rejection;
 
 use crate::shared::client::park::{Park, TENANT_KEY, meter_key};
-use crate::shared::files::secret::{self, make, set_aside, with_suffix};
+use crate::shared::files::folder;
+use crate::shared::files::secret::{self, make, set_aside};
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
@@ -121,7 +121,7 @@ fn rotate(
         )));
     }
 
-    let new_path = with_suffix(path, "new");
+    let new_path = path.with_added_extension("new");
     let new = if new_path.exists() {
         inform!("{}", tr!("resuming key rotation to {}", new_path.display()));
         secret::read_key(settings, &new_path)?
@@ -139,8 +139,7 @@ fn rotate(
         inform!("{}", tr!("The park now accepts only the new key."));
     }
     set_aside(path, Some(&old))?;
-    retrying::rename(&new_path, path)
-        .map_err(|error| Failure::file("rename", &new_path, &error))?;
+    folder::rename(&new_path, path)?;
     if park
         .client
         .key(&new.public())

@@ -53,16 +53,7 @@ pub(super) fn register(
     let file = NodeFile::read(path)?;
     let record = file.node.record();
     let request = file.request()?;
-    if args.out.exists() {
-        return Err(Failure::new(
-            Exit::Failure,
-            tr!(
-                "{} already exists and will not be overwritten",
-                args.out.display()
-            ),
-            tr!("choose another file with --out"),
-        ));
-    }
+    folder::must_be_absent(&args.out, tr!("choose another file with --out"))?;
     let park = Park::open(settings)?;
     // Load the CA before anything is recorded, because its passphrase may be unavailable.
     let authority = request

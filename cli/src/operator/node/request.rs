@@ -4,13 +4,12 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::durable;
 use wattle_formats::registration::NodeId;
 
 use super::args::NodeRequestArgs;
 use super::init::API_KEY;
-use crate::shared::files::secret;
 use crate::shared::files::settings::Settings;
+use crate::shared::files::{folder, secret};
 use crate::shared::machines::authority::issued::IssuedCertificate;
 use crate::shared::machines::authority::request::{Request, api_key, certificate_file};
 use crate::shared::machines::node_config::{CONFIG_FILE, NodeConfig};
@@ -52,8 +51,7 @@ pub(super) fn run(
     let names: Vec<String> = kept.chain(args.api_names.iter().cloned()).collect();
     let request = Request::make(node, config.api_listen, &names, &key)?;
     let file = data_dir.join(&certificate).with_extension("csr");
-    durable::replace(&file, request.as_bytes())
-        .map_err(|error| Failure::file("write", &file, &error))?;
+    folder::replace(&file, request.as_bytes())?;
     let asked = WrittenRequest { node, file };
     let path = asked.file.display();
     output.print(&asked, |writer| writeln!(writer, "{path}"))?;

@@ -16,7 +16,7 @@ use crate::shared::files::settings::Settings;
 use crate::shared::machines::authority::{self, Authority, NODE_DAYS};
 use crate::shared::machines::enrollment::office::{Delivery, Office, Vacancies};
 use crate::shared::machines::node_file::NodeFile;
-use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 
 /// The plan that the machines get. All must get the same one, also after an interruption.
@@ -27,16 +27,8 @@ pub(super) fn run(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    if args.machines.is_none() && args.out.exists() {
-        let what = tr!(
-            "{} already exists and will not be overwritten",
-            args.out.display()
-        );
-        return Err(Failure::new(
-            Exit::Failure,
-            what,
-            tr!("choose another file with --out"),
-        ));
+    if args.machines.is_none() {
+        folder::must_be_absent(&args.out, tr!("choose another file with --out"))?;
     }
     let nodes: Vec<NodeFile> = args
         .nodes

@@ -9,7 +9,7 @@ use wattle_archive::Writer;
 use wattle_client::retrying;
 
 use crate::shared::files::folder;
-use crate::shared::terminal::failure::{Exit, Failure};
+use crate::shared::terminal::failure::Failure;
 
 /// Whether an output path asks for a ZIP file.
 pub(crate) fn is_zip(path: &Path) -> bool {
@@ -36,17 +36,7 @@ impl Destination {
                 tr!("specify a new directory with --out"),
             )
         })?;
-        if place.exists() {
-            let what = tr!(
-                "{} already exists and will not be overwritten",
-                place.display()
-            );
-            return Err(Failure::new(
-                Exit::Failure,
-                what,
-                tr!("choose another --out"),
-            ));
-        }
+        folder::must_be_absent(place, tr!("choose another --out"))?;
         let mut name = name.to_owned();
         name.push(format!(".partial-{}", std::process::id()));
         let partial = place.with_file_name(name);

@@ -254,9 +254,7 @@ pub(crate) fn keep_state(path: &Path, verified: &mut Verified) -> Result<(), Fai
     if !path.exists() {
         stocks::discard(path)?;
     }
-    let mut name = path.file_name().unwrap_or_default().to_owned();
-    name.push(format!(".new-{}", std::process::id()));
-    let new: PathBuf = path.with_file_name(name);
+    let new = path.with_added_extension(format!("new-{}", std::process::id()));
     let unchecked = verified.report.unchecked;
     let mut written = || -> io::Result<()> {
         let mut file = io::BufWriter::new(system::create_private(&new)?);

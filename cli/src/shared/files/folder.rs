@@ -50,21 +50,20 @@ pub(crate) fn write_new(path: &Path, bytes: &[u8], is_private: bool) -> Result<(
 
 /// Fails if any of the named files already exists.
 pub(crate) fn must_be_new(folder: &Path, names: &[&str]) -> Result<(), Failure> {
-    match names
-        .iter()
-        .map(|name| folder.join(name))
-        .find(|path| path.exists())
-    {
-        Some(path) => Err(Failure::new(
-            Exit::Failure,
-            tr!(
-                "{} already exists and will not be overwritten",
-                path.display()
-            ),
-            tr!("choose another --data-dir"),
-        )),
-        None => Ok(()),
+    let check = |name: &&str| must_be_absent(&folder.join(name), tr!("choose another --data-dir"));
+    names.iter().try_for_each(check)
+}
+
+/// Refuses to overwrite `path`, and suggests `next` instead.
+pub(crate) fn must_be_absent(path: &Path, next: String) -> Result<(), Failure> {
+    if !path.exists() {
+        return Ok(());
     }
+    let what = tr!(
+        "{} already exists and will not be overwritten",
+        path.display()
+    );
+    Err(Failure::new(Exit::Failure, what, next))
 }
 
 /// Reads a whole file.

@@ -4,12 +4,12 @@
 use std::cell::RefCell;
 use std::fs;
 use std::io::{self, IsTerminal as _, Write as _};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Once;
 
 use tr::tr;
 use wattle_client::keyfile::{self, KeyFileError};
-use wattle_client::{retrying, system};
+use wattle_client::system;
 use wattle_formats::hash::sha256;
 use wattle_formats::keys::SigningKey;
 use wattle_words::text::printable;
@@ -28,16 +28,10 @@ pub(crate) fn make(
     path: &Path,
     no_passphrase: bool,
 ) -> Result<SigningKey, Failure> {
-    if path.exists() {
-        return Err(Failure::new(
-            Exit::Failure,
-            tr!(
-                "{} already exists and will not be overwritten",
-                path.display()
-            ),
-            tr!("choose another file with --key, or replace this key: wattle key rotate"),
-        ));
-    }
+    folder::must_be_absent(
+        path,
+        tr!("choose another file with --key, or replace this key: wattle key rotate"),
+    )?;
     let passphrase = new_passphrase(settings, no_passphrase)?;
     if let Some(parent) = path
         .parent()
@@ -76,19 +70,13 @@ pub(crate) fn set_aside(path: &Path, old: Option<&SigningKey>) -> Result<(), Fai
         Some(old) => old.public().to_string(),
         None => sha256(&[&Zeroizing::new(folder::read(path)?)[..]]).to_string(),
     };
-    let kept = with_suffix(path, &format!("old-{}", &name[..8]));
-    retrying::rename(path, &kept).map_err(|error| Failure::file("rename", path, &error))?;
+    let kept = path.with_added_extension(format!("old-{}", &name[..8]));
+    folder::rename(path, &kept)?;
     inform!(
         "{}",
         tr!("the old key's file was saved as {}", kept.display())
     );
     Ok(())
-}
-
-pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
-    let mut name = path.file_name().unwrap_or_default().to_owned();
-    name.push(format!(".{suffix}"));
-    path.with_file_name(name)
 }
 
 thread_local! {

@@ -22,9 +22,8 @@ use rcgen::{
 use serde::Serialize;
 use time::{Duration, OffsetDateTime};
 use tr::tr;
-use wattle_client::retrying;
+use wattle_client::keyfile;
 use wattle_client::trust::is_signed_by;
-use wattle_client::{durable, keyfile};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::sha256;
 use wattle_formats::keys::{PublicKey, SigningKey};
@@ -103,9 +102,7 @@ impl Authority {
         )?;
         let chain = endorsement(&name, &key, registrar)?;
         for file in FILES.iter().filter(|file| folder.join(file).exists()) {
-            let path = folder.join(file);
-            retrying::rename(&path, folder.join(format!("{file}.old")))
-                .map_err(|error| Failure::file("rename", &path, &error))?;
+            folder::rename(&folder.join(file), &folder.join(format!("{file}.old")))?;
         }
         for (name, text) in [(CERTIFICATE_FILE, &own), (CHAIN_FILE, &chain)] {
             write(&folder.join(name), text)?;
@@ -351,8 +348,7 @@ fn params(name: &str, days: i64) -> Result<CertificateParams, Failure> {
 }
 
 fn write(path: &Path, text: &str) -> Result<(), Failure> {
-    let written = durable::replace(path, text.as_bytes());
-    written.map_err(|error| Failure::file("write", path, &error))
+    folder::replace(path, text.as_bytes())
 }
 
 fn named(name: &str) -> DistinguishedName {

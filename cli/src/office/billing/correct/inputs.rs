@@ -3,7 +3,6 @@
 
 use tr::tr;
 use wattle_client::Client;
-use wattle_client::retrying;
 use wattle_formats::hash::sha256;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::record::CORRECTION_BYTES_MAX;
@@ -37,8 +36,7 @@ pub(in super::super) fn import_directory(
         let is_valid = |it: &Vec<u8>| it.len() <= CORRECTION_BYTES_MAX && sha256(&[it]) == hash;
         if let Some(inputs) = inputs.transpose()?.filter(is_valid) {
             store(&inputs, client, key, park)?;
-            retrying::rename(&path, path.with_extension(IMPORTED))
-                .map_err(|error| Failure::file("rename", &path, &error))?;
+            folder::rename(&path, &path.with_extension(IMPORTED))?;
             count += 1;
         }
     }

@@ -183,9 +183,7 @@ fn move_to(file: &Path, folder: &str, why: Option<&str>) -> Result<(), Failure> 
     let target = free.find(is_free).expect("there is always another number");
     retrying::rename(file, &target).map_err(|error| Failure::file("move", file, &error))?;
     if let Some(why) = why {
-        let mut note = target.into_os_string();
-        note.push(".txt");
-        let note = PathBuf::from(note);
+        let note = target.with_added_extension("txt");
         fs::write(&note, why).map_err(|error| Failure::file("write", &note, &error))?;
     }
     Ok(())

@@ -9,7 +9,7 @@ use tr::tr;
 use wattle_client::api::EntryRecord;
 use wattle_client::export::tail::{self, Tail};
 use wattle_client::retrying;
-use wattle_client::{Client, durable, export};
+use wattle_client::{Client, export};
 use wattle_formats::batch::SignedHeader;
 use wattle_formats::entry::{Dropped, Entry};
 use wattle_formats::export::{Entries, Source as _, unsealed};
@@ -220,8 +220,7 @@ fn verify_increment(path: &Path, genesis: &Genesis, state: &Path) -> Result<Ledg
     }
     verified::keep_state(state, &mut checked)?;
     let text = format!("{}\n{policy}", next + SCRUBBED_ENTRIES);
-    durable::replace(&progress, text.as_bytes())
-        .map_err(|error| Failure::file("write", &progress, &error))?;
+    folder::replace(&progress, text.as_bytes())?;
     Ok(ledger_of(checked))
 }
 

@@ -3,7 +3,6 @@
 
 use std::path::{Path, PathBuf};
 
-use wattle_client::durable;
 use wattle_client::retrying;
 use wattle_formats::codec;
 use wattle_formats::hash::{Hash, sha256};
@@ -11,15 +10,14 @@ use wattle_state::ledger::Ledger;
 use wattle_verify::collector::MonthCollector;
 use wattle_verify::resume::Resumed;
 
+use crate::shared::files::folder;
 use crate::shared::terminal::failure::Failure;
 
 /// Change the version with the books. A file of another version is ignored.
 const DOMAIN: &[u8] = b"wattle/verified-months/v1\n";
 
 fn path(resume: &Path) -> PathBuf {
-    let mut path = resume.as_os_str().to_owned();
-    path.push(".months");
-    path.into()
+    resume.with_added_extension("months")
 }
 
 /// Binds the content to the log that it was collected from.
@@ -44,5 +42,5 @@ pub(super) fn write(
     let path = path(resume);
     let content = codec::encode(months);
     let bytes = [&digest(ledger, &content).0[..], &content].concat();
-    durable::replace(&path, &bytes).map_err(|error| Failure::file("write", &path, &error))
+    folder::replace(&path, &bytes)
 }

@@ -8,9 +8,7 @@ use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_state::snapshot::Restoring;
 
 fn path(resume: &Path) -> PathBuf {
-    let mut path = resume.as_os_str().to_owned();
-    path.push(".explain");
-    path.into()
+    resume.with_added_extension("explain")
 }
 
 /// The cached state, unless it is missing or damaged.

@@ -20,9 +20,7 @@ struct SavedStocks {
 }
 
 fn path(resume: &Path) -> PathBuf {
-    let mut path = resume.as_os_str().to_owned();
-    path.push(".stocks");
-    path.into()
+    resume.with_added_extension("stocks")
 }
 
 /// The stocks that were saved for `log`.

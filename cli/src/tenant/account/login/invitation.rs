@@ -4,9 +4,9 @@
 use std::path::Path;
 
 use tr::tr;
+use wattle_client::ClientError;
 use wattle_client::api::JoinRequest;
 use wattle_client::keyfile::{self, KeyFileError};
-use wattle_client::{ClientError, retrying};
 use wattle_formats::browser::browser_key_message;
 use wattle_formats::hash::Hash;
 use wattle_formats::hex;
@@ -18,8 +18,8 @@ use crate::shared::changes::review::warn;
 use crate::shared::client::market::{POLL_PAUSE, outlast_outage};
 use crate::shared::client::park::{Park, TENANT_KEY};
 use crate::shared::client::trust::{self, GENESIS_FILE};
-use crate::shared::files::secret;
 use crate::shared::files::settings::Settings;
+use crate::shared::files::{folder, secret};
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::question;
 use crate::tenant::account::status;
@@ -120,14 +120,14 @@ impl Link {
         no_passphrase: bool,
         park: &Park<'_>,
     ) -> Result<String, Failure> {
-        let next = secret::with_suffix(path, "invited");
+        let next = path.with_added_extension("invited");
         let joined = match standing(&next, park)? {
             Standing::Valid => tr!("next: wattle status"),
             earlier => self.join(&next, earlier, no_passphrase, park)?,
         };
 
         secret::set_aside(path, None)?;
-        retrying::rename(&next, path).map_err(|error| Failure::file("rename", &next, &error))?;
+        folder::rename(&next, path)?;
         if matches!(present, Standing::Locked) {
             warn(&tr!(
                 "the old key may still be valid, so ask the park office to revoke it"
