@@ -78,14 +78,7 @@ pub(crate) fn run(
                 .map(|path| new_key(path, *no_passphrase))
                 .transpose()?;
             let key = new.as_ref().map(SigningKey::public);
-            propose(
-                &park,
-                settings,
-                Operation::SetKey { key },
-                new,
-                request,
-                output,
-            )
+            propose(&park, Operation::SetKey { key }, new, request, output)
         }
         RecoveryCommand::Replace {
             office,
@@ -119,7 +112,7 @@ pub(crate) fn run(
                 role,
                 key: new.public(),
             };
-            propose(&park, settings, operation, Some(new), request, output)
+            propose(&park, operation, Some(new), request, output)
         }
         RecoveryCommand::Payout {
             participant,
@@ -181,13 +174,12 @@ fn signers(args: &SignerArgs, settings: &Settings) -> Result<Vec<SigningKey>, Fa
 /// Signs an operation, together with the key that it adds, and saves or submits it.
 fn propose(
     park: &Park<'_>,
-    settings: &Settings,
     operation: Operation,
     new: Option<SigningKey>,
     args: &RequestArgs,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let keys = signers(&args.signers, settings)?;
+    let keys = signers(&args.signers, park.settings)?;
     let mut request = Request::new(
         park.genesis.park(),
         park.status.recovery.previous,

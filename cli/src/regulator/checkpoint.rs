@@ -46,7 +46,7 @@ pub(crate) fn run(
                 writeln!(writer, "{}", extent_text(&logs.log))
             })
         }
-        CheckpointCommand::Record { from } => record(&park, from, settings, output),
+        CheckpointCommand::Record { from } => record(&park, from, output),
     }
 }
 
@@ -88,13 +88,8 @@ fn table(followed: &FollowedLogs, offset: i16) -> Table {
     table
 }
 
-fn record(
-    park: &Park<'_>,
-    from: &str,
-    settings: &Settings,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    let other = settings.external_client(from)?;
+fn record(park: &Park<'_>, from: &str, output: &mut Output<'_>) -> Result<(), Failure> {
+    let other = park.settings.external_client(from)?;
     match poll(&other, &park.client.logs()?.logs).map_err(failure)? {
         PollOutcome::NothingNew { origin, size } => Err(Failure::new(
             Exit::Failure,

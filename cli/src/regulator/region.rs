@@ -45,9 +45,9 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     match command {
         RegionCommand::Sync(args) => run_sync(args, settings, output),
-        RegionCommand::Status(args) => status(args, settings, output),
-        RegionCommand::Claims(args) => publish::claims(args, settings, output),
-        RegionCommand::Publish(args) => publish::run(args, settings, output),
+        RegionCommand::Status(args) => status(args, output),
+        RegionCommand::Claims(args) => publish::claims(args, output),
+        RegionCommand::Publish(args) => publish::run(args, output),
         RegionCommand::Resolve {
             region,
             park,
@@ -55,7 +55,7 @@ pub(crate) fn run(
             reason,
             clock,
         } => {
-            let (_, store) = open(region, slice::from_ref(park), settings)?;
+            let (_, store) = open(region, slice::from_ref(park))?;
             let decision = manifest::resolve(&store, park, *accept, reason, clock.now())?;
             let text = tr!(
                 "Decision recorded. Next: wattle region sync --park {0} --roster FILE --store \
@@ -64,29 +64,22 @@ pub(crate) fn run(
             );
             output.print(&decision, |writer| line(writer, &text))
         }
-        RegionCommand::Extract { region, park, out } => extract(
-            &open(region, slice::from_ref(park), settings)?.1,
-            park,
-            out,
-            output,
-        ),
+        RegionCommand::Extract { region, park, out } => {
+            extract(&open(region, slice::from_ref(park))?.1, park, out, output)
+        }
     }
 }
 
 /// Reads the roster's entries for `parks`, or all of them, and opens the store.
-pub(super) fn open(
-    args: &RegionArgs,
-    parks: &[String],
-    _: &Settings,
-) -> Result<(Roster, Store), Failure> {
+pub(super) fn open(args: &RegionArgs, parks: &[String]) -> Result<(Roster, Store), Failure> {
     Ok((
         Roster::read(&args.roster, parks)?,
         Store::open(&args.store)?,
     ))
 }
 
-fn status(args: &StatusArgs, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
-    let (roster, store) = select(&args.selection, settings)?;
+fn status(args: &StatusArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+    let (roster, store) = select(&args.selection)?;
     let summary = Summary::stored(&roster.parks, &store, !args.selection.parks.is_empty())?;
     let limit = args.limit.apply_to(roster.resale_limit());
     let ranking = Ranking::read(&roster.parks, &store, (args.from, args.through), limit)?;
@@ -96,8 +89,8 @@ fn status(args: &StatusArgs, settings: &Settings, output: &mut Output<'_>) -> Re
     conclude(&summary.ranked(ranking), output)
 }
 
-fn select(args: &SelectionArgs, settings: &Settings) -> Result<(Roster, Store), Failure> {
-    let (mut roster, store) = open(&args.region, &args.parks, settings)?;
+fn select(args: &SelectionArgs) -> Result<(Roster, Store), Failure> {
+    let (mut roster, store) = open(&args.region, &args.parks)?;
     roster
         .parks
         .retain(|park| args.shard.is_none_or(|shard| shard.contains(&park.id)));
@@ -122,7 +115,7 @@ fn run_sync(args: &SyncArgs, settings: &Settings, output: &mut Output<'_>) -> Re
         // Stored messages are English, and are translated when they are shown.
         return Ok(within(Language::English, || pool::serve(&store, &options))?);
     }
-    let (Roster { parks, .. }, store) = select(&args.selection, settings)?;
+    let (Roster { parks, .. }, store) = select(&args.selection)?;
     let needs_key =
         !args.offline && !args.checkpoints_only && parks.iter().any(|park| !park.nodes.is_empty());
     let seed = needs_key.then(|| read_seed(settings)).transpose()?;

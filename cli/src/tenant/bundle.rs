@@ -40,7 +40,7 @@ pub(crate) fn run(
     let park = Park::open(settings)?;
     output.show_times(park.offset());
     match command {
-        BundleCommand::Place(args) => place(args, &park, settings, output),
+        BundleCommand::Place(args) => place(args, &park, output),
         BundleCommand::List(args) => list(args, &park, output),
         BundleCommand::Cancel { bundle } => {
             let key = park.key(TENANT_KEY)?;
@@ -64,18 +64,13 @@ struct BlockOrderOutcome<'a> {
     repeated: bool,
 }
 
-fn place(
-    args: &BundlePlaceArgs,
-    park: &Park<'_>,
-    settings: &Settings,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
+fn place(args: &BundlePlaceArgs, park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
     let typed = match &args.file {
         Some(path) => leg::read(path)?,
         None => args.legs.clone(),
     };
     let legs = leg::spread(&typed, park.clock())?;
-    let point = own_point(args.point, settings)?;
+    let point = own_point(args.point, park.settings)?;
     let registry = park.registry()?;
     let key = order_key(args.dry_run, park)?;
     if let Some(key) = key.as_ref().filter(|_| !args.dry_run) {

@@ -102,7 +102,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     match command {
-        DelegateCommand::Add(args) => add(args, &park, settings, output),
+        DelegateCommand::Add(args) => add(args, &park, output),
         DelegateCommand::List => list(&park, output),
         DelegateCommand::Revoke { public } => {
             let action = Action::RevokeDelegate { key: *public };
@@ -143,12 +143,7 @@ fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
     })
 }
 
-fn add(
-    args: &DelegateAddArgs,
-    park: &Park<'_>,
-    settings: &Settings,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
+fn add(args: &DelegateAddArgs, park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
     let tenant = park.key(TENANT_KEY)?;
     let park_id = park.genesis.park();
     let (key, proof) = match (args.public, args.proof, &args.key_file) {
@@ -163,7 +158,7 @@ fn add(
             (key, proof)
         }
         (_, _, Some(file)) => {
-            let delegated = secret::read_key(settings, file)?;
+            let delegated = secret::read_key(park.settings, file)?;
             let key = delegated.public();
             let message = delegation_message(&park_id, &tenant.public(), &key);
             (key, delegated.sign(&message))
@@ -178,7 +173,7 @@ fn add(
     // The ledger requires ascending order.
     let mut points: Vec<PointId> = args.points.iter().copied().map(PointId).collect();
     if points.is_empty() {
-        points.push(own_point(None, settings)?);
+        points.push(own_point(None, park.settings)?);
     }
     points.sort_unstable();
     let limits = DelegationLimits {

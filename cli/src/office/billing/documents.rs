@@ -37,20 +37,12 @@ pub(super) fn run(
         DocumentCommand::Bills {
             files, draft: true, ..
         } => files::drafts(files, &books()?, output),
-        DocumentCommand::Bills { files, .. } => files::write(
-            files,
-            files::Contents::BillsAndVouchers,
-            &books()?,
-            settings,
-            output,
-        ),
-        DocumentCommand::Vouchers(files) => files::write(
-            files,
-            files::Contents::Vouchers,
-            &books()?,
-            settings,
-            output,
-        ),
+        DocumentCommand::Bills { files, .. } => {
+            files::write(files, files::Contents::BillsAndVouchers, &books()?, output)
+        }
+        DocumentCommand::Vouchers(files) => {
+            files::write(files, files::Contents::Vouchers, &books()?, output)
+        }
         DocumentCommand::Bank(args) => bank::run(args, &park, output),
         DocumentCommand::Payment(command) => payments::run(command, &park, output),
         DocumentCommand::Receivables { on, format } => {

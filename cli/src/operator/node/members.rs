@@ -7,7 +7,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs as _};
 
 use tr::tr;
 use wattle_client::api::{NodeAddress, RegisteredNode, Registry};
-use wattle_client::{Client, Credentials, roster};
+use wattle_client::{Client, roster};
 use wattle_formats::admission::Admission;
 use wattle_formats::event::Action;
 use wattle_formats::event::SignedEvent;
@@ -183,14 +183,7 @@ pub(super) fn admit(
         reader: Some(park.private_client(key.clone())),
     };
     office.admit(delivery, &authority)?;
-    addresses::announce(
-        &office.addresses(),
-        &Credentials {
-            park: park.genesis.park(),
-            key,
-        },
-        settings,
-    )?;
+    addresses::announce(&office.addresses(), &park.credentials(key), settings)?;
 
     let is_running = office.are_running();
     let text = match registration {

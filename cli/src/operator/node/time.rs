@@ -4,7 +4,7 @@ use jiff::civil::DateTime;
 use jiff::tz::Offset;
 use serde::Serialize;
 use tr::tr;
-use wattle_client::{ClientError, Credentials};
+use wattle_client::ClientError;
 use wattle_market::interval::Timestamp;
 use wattle_words::amount::plain;
 
@@ -40,10 +40,7 @@ pub(super) fn run(
     } else {
         REGISTRAR_KEY
     })?;
-    let credentials = Credentials {
-        park: park.genesis.park(),
-        key,
-    };
+    let credentials = park.credentials(key);
     let mut urls = Vec::new();
     let mut errors = Vec::new();
     for url in settings.urls()? {

@@ -9,7 +9,6 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 use tr::tr;
 use wattle_client::Client;
-use wattle_client::Credentials;
 use wattle_client::api::{Invitation, RegisteredKey, Registry};
 use wattle_formats::browser::{BrowserKey, is_unowned_key};
 use wattle_formats::keys::{PublicKey, SigningKey};
@@ -164,10 +163,7 @@ impl Procedure<'_> {
                 Authority::load_or_create(settings)?
             };
             exposure.write(settings)?;
-            let registrar = Credentials {
-                park: park.genesis.park(),
-                key: park.own_key(REGISTRAR_KEY)?,
-            };
+            let registrar = park.credentials(park.own_key(REGISTRAR_KEY)?);
             Renewal::new(&[], true, settings)?.install(&authority, NODE_DAYS, &registrar)?;
         }
         exposure.has_new_certificates = true;

@@ -71,7 +71,7 @@ pub(super) fn run(
             }
         }
     }
-    propose(&park, settings, Operation::Finish, None, request, output)?;
+    propose(&park, Operation::Finish, None, request, output)?;
     let Some(office) = office.filter(|_| awaits_close && request.out.is_none()) else {
         return Ok(());
     };

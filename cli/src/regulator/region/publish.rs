@@ -8,16 +8,11 @@ use wattle_region::store::Store;
 use wattle_words::terminal::line;
 
 use super::args::{PublishArgs, RegionArgs};
-use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 
-pub(super) fn run(
-    args: &PublishArgs,
-    settings: &Settings,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    let (roster, store) = super::open(&args.region, &[], settings)?;
+pub(super) fn run(args: &PublishArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+    let (roster, store) = super::open(&args.region, &[])?;
     let options = Options {
         now: args.clock.now(),
         title: args.title.clone().filter(|title| !title.trim().is_empty()),
@@ -35,12 +30,8 @@ pub(super) fn run(
     check_intact(published.damaged)
 }
 
-pub(super) fn claims(
-    args: &RegionArgs,
-    settings: &Settings,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    let (roster, store) = super::open(args, &[], settings)?;
+pub(super) fn claims(args: &RegionArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+    let (roster, store) = super::open(args, &[])?;
     let report = Report::read(&roster, &store)?;
     output.print(&report, |writer| report.document().write_text(writer))?;
     let claims = report.claims();

@@ -272,18 +272,8 @@ impl<'a> Park<'a> {
 
     /// `--key`, or the first of these keys that exists. The last one is reported as missing.
     pub(crate) fn first_key(&self, names: &[&str]) -> Result<SigningKey, Failure> {
-        let exists = |name: &&&str| {
-            self.settings
-                .key_path(name)
-                .is_ok_and(|path| path.is_file())
-        };
-        self.key(
-            names
-                .iter()
-                .find(exists)
-                .or(names.last())
-                .unwrap_or(&TENANT_KEY),
-        )
+        let present = names.iter().find(|name| self.has_key(name));
+        self.key(present.or(names.last()).unwrap_or(&TENANT_KEY))
     }
 
     /// The key of this name in the data directory, whatever `--key` names.
@@ -306,17 +296,20 @@ impl<'a> Park<'a> {
 
     /// A client that signs its requests, in order to read private data. It shares the connection.
     pub(crate) fn private_client(&self, key: SigningKey) -> Client {
+        self.client.clone().with_credentials(self.credentials(key))
+    }
+
+    /// What signs requests to this park with `key`.
+    pub(crate) fn credentials(&self, key: SigningKey) -> Credentials {
         let park = self.genesis.park();
-        let client = self.client.clone();
-        client.with_credentials(Credentials { park, key })
+        Credentials { park, key }
     }
 
     /// Reads with one of many keys. A new client would first ask for the park's time.
     pub(crate) fn read_as<T>(&self, key: SigningKey, read: impl FnOnce(&Client) -> T) -> T {
-        let park = self.genesis.park();
         let last = self.known().reader.take();
         let client = last.unwrap_or_else(|| self.client.clone());
-        let client = client.with_credentials(Credentials { park, key });
+        let client = client.with_credentials(self.credentials(key));
 
         let answer = read(&client);
         self.known().reader = Some(client);

@@ -39,7 +39,7 @@ impl Park<'_> {
         }
     }
 
-    fn has_key(&self, name: &str) -> bool {
+    pub(super) fn has_key(&self, name: &str) -> bool {
         self.settings.key_path(name).is_ok_and(|it| it.is_file())
     }
 

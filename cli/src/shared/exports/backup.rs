@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use clap::Args as ClapArgs;
 use tr::tr;
 use wattle_client::api::{BackupReport, Status};
-use wattle_client::{Credentials, export, local};
+use wattle_client::{export, local};
 use wattle_formats::keys::SigningKey;
 
 use crate::shared::client::park::{NODE_KEY, Park, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
@@ -268,10 +268,7 @@ impl<'a> Round<'a> {
             other => (other.to_string(), tr!("try again")),
         });
         for url in settings.urls()?.chunks(1) {
-            let credentials = Credentials {
-                park: self.park.genesis.park(),
-                key: self.key.clone(),
-            };
+            let credentials = self.park.credentials(self.key.clone());
             let client = settings
                 .client_of(url)?
                 .with_credentials(credentials)

@@ -28,9 +28,7 @@ use wattle_reports::usage::{Period, Settled, Span, Totals};
 
 use super::balance::AccountReport;
 use crate::shared::client::accounts;
-use crate::shared::client::park::{
-    Park, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY, TREASURER_KEY, open_outbox,
-};
+use crate::shared::client::park::{Park, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY, TREASURER_KEY};
 use crate::shared::files::secret;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::deliveries::{self, Delivery};
@@ -142,7 +140,6 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
     let mut overview = fetch_overview(
         &park,
         member.as_ref(),
-        settings,
         (&registry, key.clone(), role, whose),
     )?;
     if let Some((key, whose)) = key.zip(whose) {
@@ -252,7 +249,6 @@ type Caller<'a> = (
 fn fetch_overview(
     park: &Park<'_>,
     member: Option<&Client>,
-    settings: &Settings,
     (registry, key, role, whose): Caller<'_>,
 ) -> Result<Overview, Failure> {
     let next = park.next_open(None)?;
@@ -317,7 +313,7 @@ fn fetch_overview(
         last_price: cleared.into_iter().rev().find(|one| one.price.is_some()),
         balance,
         open_orders,
-        waiting: open_outbox(settings)?.waiting()?.len(),
+        waiting: park.outbox()?.waiting()?.len(),
     })
 }
 

@@ -136,13 +136,12 @@ pub(super) fn write(
     args: &FilesArgs,
     contents: Contents,
     books: &Books<'_>,
-    settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let with_bills = contents == Contents::BillsAndVouchers;
     let park = books.park;
     let customers = &books.customers;
-    let settings = read_settings(args.accounts.clone(), settings)?;
+    let settings = read_settings(args.accounts.clone(), park.settings)?;
     let months = books.client.months()?.months;
     let month = args
         .month

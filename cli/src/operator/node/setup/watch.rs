@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use tr::tr;
+use wattle_client::Client;
 use wattle_client::api::FaultCode;
-use wattle_client::{Client, Credentials};
 use wattle_reports::checks::fault;
 
 use super::Setup;
@@ -27,10 +27,7 @@ impl Setup<'_> {
     pub(super) fn watch(&self) -> Result<(), Failure> {
         let settings = self.settings();
         let park = Park::open(&settings)?;
-        let credentials = Credentials {
-            park: park.genesis.park(),
-            key: park.key(REGISTRAR_KEY)?,
-        };
+        let credentials = park.credentials(park.key(REGISTRAR_KEY)?);
 
         let client = settings.client_of(settings.urls()?)?;
         let client = client.with_credentials(credentials);
