@@ -7,7 +7,7 @@ use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{ClosedBundle, EventOutcome};
 use wattle_formats::derived::BundleState;
-use wattle_formats::event::{Action, OrderId};
+use wattle_formats::event::Action;
 use wattle_market::collateral::bundle_collateral;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::joint::Leg;
@@ -98,16 +98,10 @@ fn report(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let day = legs.first().map(|leg| day_of(leg.interval, park.offset()));
-    let body = recorded.event.body();
-    let id = OrderId {
-        key: body.author,
-        sequence: body.sequence,
-        item: 0,
-    };
     let is_accepted = recorded.outcome.first_refusal().is_none();
     let outcome = BlockOrderOutcome {
         outcome: &recorded.outcome,
-        bundle: is_accepted.then(|| id.to_string()),
+        bundle: is_accepted.then(|| failed_orders::id(&recorded.event, 0)),
         repeated,
     };
     output.print(&outcome, |writer| match (&outcome.bundle, day) {

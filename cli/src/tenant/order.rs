@@ -11,7 +11,7 @@ use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{EventOutcome, ItemOutcome, OpenOrder, OpenOrders, Registry, Trade};
 use wattle_client::outbox::placed_orders;
-use wattle_formats::event::{Action, OrderId, OrderItem};
+use wattle_formats::event::{Action, OrderItem};
 use wattle_formats::keys::SigningKey;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::rejection::Rejection;
@@ -183,19 +183,14 @@ fn report(
     let action = &recorded.event.body().action;
     let items = &placed_orders(action)[..];
     let outcome = &recorded.outcome;
-    let sequence = recorded.event.body().sequence;
     let own = key.public();
-    let ids = (0..items.len()).map(|item| OrderId {
-        key: recorded.event.body().author,
-        sequence,
-        item: u16::try_from(item).expect("at most 768 orders are typed at once"),
-    });
+    let placed = failed_orders::orders(&recorded.event).into_iter();
     // An action rejected as a whole has a single outcome for all its items.
     let told = |place: usize| outcome.items.get(place).or(outcome.items.first());
     let is_accepted = |place| told(place).is_some_and(ItemOutcome::is_accepted);
-    let orders: Vec<Option<String>> = ids
+    let orders: Vec<Option<String>> = placed
         .enumerate()
-        .map(|(place, id)| is_accepted(place).then(|| id.to_string()))
+        .map(|(place, open)| is_accepted(place).then_some(open.order))
         .collect();
     let repeated = closed.is_some();
     let mut closed = closed.unwrap_or_default().to_vec();

@@ -231,9 +231,10 @@ impl<'a> Office<'a> {
             None => (tr!("no notes to post"), &[][..]),
             Some(key) => {
                 let plan = Plan::of(planner::countersignatures(&entries));
-                let actions =
-                    Gate::follow_up(self.park, self.registry, key.clone()).confirm(plan, output)?;
-                (post(actions.unwrap_or_default(), key, park)?, &[][..])
+                match Gate::follow_up(park, self.registry, key.clone()).sign(plan, output)? {
+                    Some(last) => (last.check().map(|()| last.staged_text())?, &[][..]),
+                    None => (tr!("no notes to post"), &[][..]),
+                }
             }
         };
         print(notes, Some(pending), &outcome, output)
@@ -266,21 +267,6 @@ pub(super) fn print(
         "pending": pending.unwrap_or_default(),
     });
     output.print(&value, |writer| writeln!(writer, "{outcome}"))
-}
-
-/// Countersigns pending notes and describes the outcome.
-fn post(
-    actions: Vec<ConfirmedAction>,
-    key: &SigningKey,
-    park: &Park<'_>,
-) -> Result<String, Failure> {
-    let mut outcome = tr!("no notes to post");
-    for action in actions {
-        let recorded = action.sign(key, park)?;
-        recorded.check()?;
-        outcome = recorded.staged_text();
-    }
-    Ok(outcome)
 }
 
 /// Signs a note for a closed month, and posts it if the registrar's key is at hand.

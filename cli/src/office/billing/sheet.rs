@@ -1,7 +1,6 @@
 //! `wattle billing sheet`: registers a billing sheet's new rows, records its readings, and compares
 //! its amounts with the draft.
 
-use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use serde::Serialize;
@@ -28,7 +27,7 @@ use crate::shared::changes::replacement::sign_as_offices;
 use crate::shared::changes::review::Gate;
 use crate::shared::client::accounts;
 use crate::shared::client::park::{Park, REGISTRAR_KEY};
-use crate::shared::client::records::{NodeRecords, with_records};
+use crate::shared::client::records::with_records;
 use crate::shared::files::settings::Settings;
 use crate::shared::files::{layout, meter_file};
 use crate::shared::terminal::failure::{Exit, Failure};
@@ -313,9 +312,7 @@ impl Import<'_> {
             .requests;
         let waiting = Vec::from_iter(waiting.iter().map(|it| &it.request));
 
-        let of_lists =
-            NodeRecords::of_keys(&self.park, registry, Some(&self.key), &BTreeMap::new())?;
-        of_lists.run(|of_lists| {
+        with_records(&self.park, registry, &self.key, |of_lists| {
             let check = &mut |list: &Fields| task::check(list, office, of_lists);
             with_records(&self.park, registry, &self.key, |records| {
                 conversion.next_step(fields, &waiting, check, records)

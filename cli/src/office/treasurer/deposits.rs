@@ -7,7 +7,6 @@ use tr::tr;
 use wattle_client::api::{Registry, UnconfirmedDeposits};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::Action;
-use wattle_formats::keys::SigningKey;
 use wattle_office::plan::{self, Plan};
 use wattle_reports::checks::participant::ParticipantLabel;
 use wattle_reports::labels::extent_text;
@@ -17,7 +16,7 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 
 use super::args::DepositsCommand;
-use crate::shared::changes::review::{self, Consent, Gate};
+use crate::shared::changes::review::Gate;
 use crate::shared::client::accounts;
 use crate::shared::client::park::{Park, TREASURER_KEY};
 use crate::shared::terminal::failure::Failure;
@@ -44,7 +43,9 @@ pub(super) fn run(
             let found = park.private_client(key.clone()).unconfirmed_deposits()?;
             let chosen = accounts::select_deposits(found.deposits, entries)?;
             let steps = chosen.iter().map(|it| reversal(it, park.offset()));
-            sign(steps.collect(), *consent, &key, park, registry, output)
+            let (actions, texts): (Vec<_>, Vec<_>) = steps.unzip();
+            let gate = Gate::with_key(park, registry, *consent, key);
+            gate.run_itemized(Plan::of(actions), texts, output)
         }
     }
 }
@@ -63,32 +64,6 @@ fn list(park: &Park<'_>, registry: &Registry, output: &mut Output<'_>) -> Result
         write_notes(writer, &notes, registry)?;
         writeln!(writer, "{}", extent_text(&found.log))
     })
-}
-
-/// Signs actions, and prints the description of each.
-fn sign(
-    steps: Vec<(Action, String)>,
-    consent: Consent,
-    key: &SigningKey,
-    park: &Park<'_>,
-    registry: &Registry,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    let (actions, texts): (Vec<_>, Vec<_>) = steps.into_iter().unzip();
-    let gate = Gate::with_key(park, registry, consent, key.clone());
-    let Some(actions) = gate.confirm(Plan::of(actions), output)? else {
-        return review::print_unsigned(output);
-    };
-
-    let mut outcomes = Vec::new();
-    let mut lines = String::new();
-    for (action, text) in actions.into_iter().zip(texts) {
-        let recorded = action.sign(key, park)?;
-        recorded.check()?;
-        lines += &format!("{}: {text}\n", recorded.staged_text());
-        outcomes.push(recorded.outcome);
-    }
-    output.print(&outcomes, |writer| write!(writer, "{lines}"))
 }
 
 fn reversal(deposit: &UnconfirmedDeposit, offset: i16) -> (Action, String) {

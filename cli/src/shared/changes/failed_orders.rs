@@ -182,7 +182,7 @@ pub(crate) fn orders(event: &SignedEvent) -> Vec<OpenOrder> {
         .collect()
 }
 
-fn id(event: &SignedEvent, item: u16) -> String {
+pub(crate) fn id(event: &SignedEvent, item: u16) -> String {
     let body = event.body();
     let id = OrderId {
         key: body.author,

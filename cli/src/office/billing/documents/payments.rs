@@ -8,12 +8,11 @@ use wattle_reports::labels::extent_text;
 use wattle_reports::payment::Payment;
 use wattle_words::shown;
 use wattle_words::table::Table;
-use wattle_words::text::printable;
 
 use super::Books;
 use super::args::{PaymentChange, PaymentCommand};
 use crate::shared::arguments::participant;
-use crate::shared::changes::review::{self, Consent, Gate};
+use crate::shared::changes::review::{Consent, Gate};
 use crate::shared::client::park::{Park, TREASURER_KEY};
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
@@ -116,21 +115,7 @@ fn correct(
         &books.customers,
         park.office(&books.registry),
     )?;
-    let mut outcomes = Vec::new();
-    let mut lines = Vec::new();
-    let steps = plan.preview.clone();
-    let gate = Gate::with_key(park, &books.registry, consent, key.clone());
-    let Some(actions) = gate.confirm(plan, output)? else {
-        return review::print_unsigned(output);
-    };
-    for (action, (account, change)) in actions.into_iter().zip(steps) {
-        let recorded = action.sign(&key, park)?;
-        recorded.check()?;
-        lines.push(printable(&format!(
-            "{}: {account}, {change}",
-            recorded.staged_text()
-        )));
-        outcomes.push(recorded.outcome);
-    }
-    output.print(&outcomes, |writer| writeln!(writer, "{}", lines.join("\n")))
+    let steps = plan.preview.iter();
+    let texts = Vec::from_iter(steps.map(|(account, change)| format!("{account}, {change}")));
+    Gate::with_key(park, &books.registry, consent, key).run_itemized(plan, texts, output)
 }

@@ -229,6 +229,28 @@ impl<'a> Gate<'a> {
         }
     }
 
+    /// Like [`Gate::run`], but prints each action's outcome with its text from `texts`.
+    pub(crate) fn run_itemized(
+        &self,
+        plan: Plan,
+        texts: Vec<String>,
+        output: &mut Output<'_>,
+    ) -> Result<(), Failure> {
+        let Some((actions, key)) = self.confirm(plan, output)?.zip(self.key.as_ref()) else {
+            return super::print_unsigned(output);
+        };
+
+        let mut outcomes = Vec::new();
+        let mut lines = Vec::new();
+        for (action, text) in actions.into_iter().zip(texts) {
+            let recorded = action.sign(key, self.park)?;
+            recorded.check()?;
+            lines.push(printable(&format!("{}: {text}", recorded.staged_text())));
+            outcomes.push(recorded.outcome);
+        }
+        output.print(&outcomes, |writer| writeln!(writer, "{}", lines.join("\n")))
+    }
+
     fn can_ask(&self) -> bool {
         !self.consent.yes.is_given() && question::is_possible(self.park.settings)
     }
