@@ -10,7 +10,6 @@ use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::Role;
 use wattle_market::units::Money;
 use wattle_reports::checks::participant::ParticipantLabel;
-use wattle_reports::labels::extent_text;
 use wattle_words::table::Table;
 use wattle_words::text::printable;
 use wattle_words::{moment, shown};
@@ -179,8 +178,6 @@ fn list(
             ]);
         }
     }
-    output.print(found, |writer| {
-        table.write(writer, &tr!("There are no active browser keys."))?;
-        writeln!(writer, "{}", extent_text(&found.log))
-    })
+    let if_empty = tr!("There are no active browser keys.");
+    output.listing(found, &table, &if_empty, &found.log)
 }

@@ -4,7 +4,6 @@ use clap::Subcommand;
 use tr::tr;
 use wattle_client::api::FollowedLogs;
 use wattle_client::follow::{FollowError, PollOutcome, poll};
-use wattle_reports::labels::extent_text;
 use wattle_words::table::Table;
 
 use crate::shared::client::park::{Park, TENANT_KEY};
@@ -37,14 +36,8 @@ pub(crate) fn run(
     match command {
         CheckpointCommand::List => {
             let logs = park.client.logs()?;
-            let offset = park.offset();
-            output.print(&logs, |writer| {
-                table(&logs, offset).write(
-                    writer,
-                    &tr!("this park does not monitor another park's ledger"),
-                )?;
-                writeln!(writer, "{}", extent_text(&logs.log))
-            })
+            let if_empty = tr!("this park does not monitor another park's ledger");
+            output.listing(&logs, &table(&logs, park.offset()), &if_empty, &logs.log)
         }
         CheckpointCommand::Record { from } => record(&park, from, output),
     }

@@ -12,7 +12,6 @@ use wattle_formats::evidence::Evidence;
 use wattle_formats::export::EntriesError;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_region::archive::Files;
-use wattle_reports::labels::extent_text;
 use wattle_verify::view::any_entries;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -151,13 +150,8 @@ fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
             recorded,
         ]);
     }
-    output.print(&list, |writer| {
-        table.write(
-            writer,
-            &tr!("the node has no evidence that your key can access"),
-        )?;
-        writeln!(writer, "{}", extent_text(&list.log))
-    })
+    let if_empty = tr!("the node has no evidence that your key can access");
+    output.listing(&list, &table, &if_empty, &list.log)
 }
 
 /// A file that was copied.

@@ -4,7 +4,6 @@ mod tables;
 
 use std::path::Path;
 
-use serde::Serialize;
 use serde_json::json;
 use tr::tr;
 use wattle_client::api::Registry;
@@ -15,7 +14,6 @@ use wattle_office::plan::tenants;
 use wattle_reports::labels::extent_text;
 use wattle_words::language::translated;
 use wattle_words::shown;
-use wattle_words::table::Table;
 use wattle_words::terminal::padded;
 
 use super::args::{ParkListArgs, RegistrySection};
@@ -55,7 +53,7 @@ pub(crate) fn run(
             tables::keep_keys(&mut keys.keys, &registry, whose);
         }
         let table = tables::keys(&keys.keys, &registry);
-        return print(&keys, &table, &extent_text(&keys.log), output);
+        return output.listing(&keys, &table, &tr!("none registered"), &keys.log);
     }
     if let Some(whose) = whose {
         keep(&mut registry, whose);
@@ -85,7 +83,7 @@ pub(crate) fn run(
             tables::tariffs(&registry, gate, offset),
         ),
     };
-    print(&value, &table, &extent_text(&log), output)
+    output.listing(&value, &table, &tr!("none registered"), &log)
 }
 
 /// Writes the tenant list that `wattle registrar import` reads.
@@ -109,18 +107,6 @@ fn write_list(
             "{}",
             tr!("Wrote {0} with {1} row(s).", path.display(), rows)
         )
-    })
-}
-
-fn print(
-    value: &impl Serialize,
-    table: &Table,
-    extent: &str,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    output.print(value, |writer| {
-        table.write(writer, &tr!("none registered"))?;
-        writeln!(writer, "{extent}")
     })
 }
 

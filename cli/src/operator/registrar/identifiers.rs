@@ -9,7 +9,6 @@ use wattle_formats::identifier::{
 };
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::DeliveryInterval;
-use wattle_reports::labels::extent_text;
 use wattle_words::table::Table;
 
 use crate::shared::arguments::time_argument::Moment;
@@ -247,10 +246,8 @@ fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
                 .unwrap_or_default(),
         ]);
     }
-    output.print(&all, |writer| {
-        table.write(writer, &tr!("No identifiers are recorded."))?;
-        writeln!(writer, "{}", extent_text(&all.log))
-    })
+    let if_empty = tr!("No identifiers are recorded.");
+    output.listing(&all, &table, &if_empty, &all.log)
 }
 
 #[cfg(test)]

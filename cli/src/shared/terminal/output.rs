@@ -7,10 +7,13 @@ use std::io::{self, Write};
 use serde::Serialize;
 use serde_json::json;
 use tr::tr;
+use wattle_client::api::Extent;
 use wattle_formats::keys::PublicKey;
 use wattle_office::plan::Doubt;
 use wattle_office::review::Effect;
+use wattle_reports::labels::extent_text;
 use wattle_words::document::{Document, Report};
+use wattle_words::table::Table;
 
 use crate::shared::terminal::failure::Failure;
 
@@ -162,6 +165,20 @@ impl<'a> Output<'a> {
         self.print(value, |writer| match format {
             PageFormat::Text => document.write_text(writer),
             PageFormat::Html => document.write_html(writer),
+        })
+    }
+
+    /// Prints `value` as JSON, or a table above the extent of the ledger that it reflects.
+    pub(crate) fn listing(
+        &mut self,
+        value: &impl Serialize,
+        table: &Table,
+        if_empty: &str,
+        log: &Extent,
+    ) -> Result<(), Failure> {
+        self.print(value, |writer| {
+            table.write(writer, if_empty)?;
+            writeln!(writer, "{}", extent_text(log))
         })
     }
 

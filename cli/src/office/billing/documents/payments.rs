@@ -4,7 +4,6 @@ use serde::Serialize;
 use tr::tr;
 use wattle_formats::registration::ParticipantId;
 use wattle_office::plan::payment::{Replacement, correction};
-use wattle_reports::labels::extent_text;
 use wattle_reports::payment::Payment;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -82,10 +81,8 @@ fn list(name: Option<&str>, park: &Park<'_>, output: &mut Output<'_>) -> Result<
             remark,
         ]);
     }
-    output.print(&all, |writer| {
-        table.write(writer, &tr!("No payments are recorded."))?;
-        writeln!(writer, "{}", extent_text(&books.registry.log))
-    })
+    let if_empty = tr!("No payments are recorded.");
+    output.listing(&all, &table, &if_empty, &books.registry.log)
 }
 
 fn correct(
