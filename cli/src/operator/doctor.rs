@@ -12,11 +12,11 @@ mod tariffs;
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{Fault, FaultCode, NodeAddress, Registry, Status};
+use wattle_client::clock::wall_ms;
 use wattle_client::system;
 use wattle_formats::hash::Hash;
 use wattle_reports::checks::node::Problem;
@@ -228,7 +228,7 @@ fn observe(reminders: Reminders, settings: &Settings) -> Result<Observations, Fa
             .status()
             .map_err(|error| checks::unanswered_problem(url, &error));
         // Assume that the node read its clock halfway through the round trip.
-        let now = before + (wall_ms() - before) / 2;
+        let now = before.midpoint(wall_ms());
         if registry.is_none() && status.is_ok() {
             registry = client.park().ok();
             addresses = client.addresses().unwrap_or_default().nodes;
@@ -236,9 +236,7 @@ fn observe(reminders: Reminders, settings: &Settings) -> Result<Observations, Fa
         let theirs = status.as_ref().map_or(0, |status| status.park_time_ms.0);
         nodes.push(ObservedNode {
             url: url.clone(),
-            ahead_ms: i64::try_from(theirs)
-                .unwrap_or(i64::MAX)
-                .saturating_sub(now),
+            ahead_ms: theirs.checked_signed_diff(now).unwrap_or(i64::MAX),
             earlier_roots: Vec::new(),
             status,
         });
@@ -362,11 +360,4 @@ fn foreign(folder: &Path) -> Vec<PathBuf> {
     foreign.retain(|path| owner(path).is_some_and(|owner| owner != expected));
     foreign.sort();
     foreign
-}
-
-fn wall_ms() -> i64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH);
-    since.map_or(0, |since| {
-        i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
-    })
 }

@@ -65,14 +65,10 @@ fn office_work(registry: &Registry, settings: &Settings) -> Result<Option<Vec<Pr
     }
     let client = park.private_client(key);
     let browsers = browser_work(&client);
-    let status = if has_ended_month {
-        Some(client.billing(None)?)
-    } else {
-        None
-    };
-    let Some(status) = status else {
+    if !has_ended_month {
         return Ok(Some(browsers));
-    };
+    }
+    let status = client.billing(None)?;
     let all = Receivables::of(&customers(&client, park.office(registry))?, park.today());
     let arrears = all
         .accounts

@@ -111,10 +111,6 @@ fn only_faults(_: &Observations) -> Vec<Problem> {
     Vec::new()
 }
 
-fn problem(what: impl Into<String>, mend: impl Into<String>) -> Problem {
-    Problem::new(what, mend)
-}
-
 /// Nodes that answered.
 pub(super) fn statuses(seen: &Observations) -> impl Iterator<Item = (&ObservedNode, &Status)> {
     let nodes = seen.nodes.iter();
@@ -133,7 +129,7 @@ fn rights(seen: &Observations) -> Vec<Problem> {
     let open = open.map(|(path, mode)| {
         let wanted = if path.is_dir() { "700" } else { "600" };
         let path = wattle_words::shown::path(path);
-        problem(
+        Problem::new(
             tr!(
                 "{path} is accessible to other users (mode {mode})",
                 path,
@@ -148,7 +144,7 @@ fn rights(seen: &Observations) -> Vec<Problem> {
 /// Where files have no modes, only their location protects them.
 fn location(seen: &Observations) -> Option<Problem> {
     let directory = seen.exposed.as_ref().filter(|_| seen.secrets.is_empty())?;
-    Some(problem(
+    Some(Problem::new(
         tr!(
             "other users of this computer may be able to read {}",
             directory.display()
@@ -168,7 +164,7 @@ fn owners(seen: &Observations) -> Option<Problem> {
     };
     let first = first.display();
     let folder = wattle_words::shown::path(folder);
-    Some(problem(
+    Some(Problem::new(
         tr!(
             "{first}{more}: the owner differs from that of {folder}, so the service has no access",
             first,
@@ -191,7 +187,7 @@ pub(super) fn outage_remedy() -> String {
 /// The problem to report for a node that does not answer.
 pub(super) fn unanswered_problem(url: &str, error: &ClientError) -> Problem {
     if error.needs_upgrade() {
-        return problem(error.to_string(), "docs/guides/operator/upgrade.md");
+        return Problem::new(error.to_string(), "docs/guides/operator/upgrade.md");
     }
 
     let start = outage_remedy();
@@ -204,7 +200,7 @@ pub(super) fn unanswered_problem(url: &str, error: &ClientError) -> Problem {
         ClientError::Tls { reason, .. } => cause_and_remedy(reason).unwrap_or((reason, &start)),
         _ => (text.as_str(), start.as_str()),
     };
-    problem(tr!("{url} does not answer: {why}", url, why), mend)
+    Problem::new(tr!("{url} does not answer: {why}", url, why), mend)
 }
 
 fn answers(seen: &Observations) -> Vec<Problem> {
@@ -222,7 +218,7 @@ fn park(seen: &Observations) -> Vec<Problem> {
     let foreign = statuses(seen).filter(|(_, status)| status.park != expected);
     foreign
         .map(|(node, status)| {
-            problem(
+            Problem::new(
                 tr!("{} belongs to another park, {}", node.url, status.name),
                 tr!("remove it from --url, or use that park's --data-dir"),
             )
@@ -240,7 +236,7 @@ fn versions(seen: &Observations) -> Vec<Problem> {
     }
     let told = statuses(seen).map(|(_, status)| tr!("node {0} {1}", status.node, status.version));
     let told: Vec<String> = told.collect();
-    vec![problem(
+    vec![Problem::new(
         tr!(
             "{0}; this client {1}",
             told.join(", "),
@@ -260,7 +256,7 @@ fn lagging_nodes(seen: &Observations) -> Vec<Problem> {
         if is_removed(status, seen) {
             let what = tr!("node {0} still runs at {1}, but was removed from the park", status.node, node.url);
             let mend = tr!("stop it there, with `wattle setup --stop` if setup made it, and use the machine that has replaced it");
-            return Some(problem(what, mend));
+            return Some(Problem::new(what, mend));
         }
 
         let late_ms = latest?.saturating_sub(status.log_time_ms.0) / status.speed();
@@ -281,7 +277,7 @@ fn lagging_nodes(seen: &Observations) -> Vec<Problem> {
             "monitor it with `wattle node status`; if it makes no progress, check its logs \
                  and restart it"
         );
-        (late_ms > BEHIND_MS && !is_explained).then(|| problem(what, mend))
+        (late_ms > BEHIND_MS && !is_explained).then(|| Problem::new(what, mend))
     });
     late.collect()
 }
@@ -315,7 +311,7 @@ fn missing_setup(seen: &Observations, essential: bool) -> Option<Problem> {
     steps.retain(|(_, action)| action.as_ref().map(start_plan::is_essential) == Some(essential));
     let missing: Vec<String> = steps.into_iter().map(|(what, _)| what).collect();
     let what = tr!("not active: {}", missing.join(", "));
-    (!missing.is_empty()).then(|| problem(what, "wattle registrar start"))
+    (!missing.is_empty()).then(|| Problem::new(what, "wattle registrar start"))
 }
 
 fn outdated_tariffs(seen: &Observations) -> Vec<Problem> {
@@ -332,6 +328,6 @@ fn tariff_note(seen: &Observations) -> Option<String> {
 fn outbox(seen: &Observations) -> Vec<Problem> {
     let waiting = seen.waiting;
     let what = tr!("{waiting} submissions are waiting to be sent", waiting);
-    let queued = (waiting > 0).then(|| problem(what, "wattle outbox resend"));
+    let queued = (waiting > 0).then(|| Problem::new(what, "wattle outbox resend"));
     queued.into_iter().chain(seen.lost.clone()).collect()
 }

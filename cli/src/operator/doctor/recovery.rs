@@ -5,24 +5,19 @@ use wattle_client::api::Status;
 use wattle_reports::checks::node::Problem;
 
 use super::Observations;
-
-fn statuses(seen: &Observations) -> impl Iterator<Item = &Status> {
-    seen.nodes
-        .iter()
-        .filter_map(|node| node.status.as_ref().ok())
-}
+use super::checks::statuses;
 
 /// Nodes that a restore has replaced.
 pub(super) fn problems(seen: &Observations) -> Vec<Problem> {
+    let all = || statuses(seen).map(|(_, status)| status);
     let restores = |status: &Status| status.recovery.restores.len();
-    let Some(newest) = statuses(seen).max_by_key(|status| (restores(status), status.tree_size))
-    else {
+    let Some(newest) = all().max_by_key(|status| (restores(status), status.tree_size)) else {
         return Vec::new();
     };
     let is_replaced = |status: &&Status| {
         restores(status) < restores(newest) && status.voters.contains(&status.node)
     };
-    statuses(seen)
+    all()
         .filter(is_replaced)
         .map(|status| {
             Problem::new(
@@ -51,7 +46,7 @@ pub(super) fn warnings(seen: &Observations) -> Vec<Problem> {
             "wattle recovery replace computer",
         ));
     }
-    if statuses(seen).all(|status| status.edition.park < status.edition.node) {
+    if statuses(seen).all(|(_, status)| status.edition.park < status.edition.node) {
         let what = tr!(
             "the ledger has an older edition than the nodes, so an offline node can block newer \
              operations"

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_client::api::{GATEWAY_OFFER, GatewayMeter, NodeAddress};
+use wattle_client::api::{GATEWAY_OFFER, GatewayMeter};
 use wattle_client::roster::{self, host_and_port};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hex;
@@ -257,7 +257,8 @@ impl Machine<'_> {
                 self.report_retired(&files, &mut channel)?;
                 (node.id, node.peers) = (progress.application.record.node.id.0, peers);
                 directory::install(&files, node, self.settings)?;
-                self.state_address(&progress.application)?;
+                roster::state_address(self.data, &progress.application.address())
+                    .map_err(|error| Failure::file("write", self.data, &error))?;
                 if has_backup {
                     service::restore(self.data)?;
                 }
@@ -338,16 +339,6 @@ impl Machine<'_> {
     fn stated_host(&self) -> Option<String> {
         let chosen = self.chosen.map(|it| it.to_string());
         self.args.host_name.clone().or(chosen)
-    }
-
-    fn state_address(&self, application: &Application) -> Result<(), Failure> {
-        let address = NodeAddress::new(
-            application.record.node.id,
-            Some(application.api.clone()),
-            Some(application.p2p.clone()),
-        );
-        roster::state_address(self.data, &address)
-            .map_err(|error| Failure::file("write", self.data, &error))
     }
 
     /// The node's settings. `own` is this machine's address toward the office.

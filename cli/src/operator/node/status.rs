@@ -64,16 +64,17 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
             error,
         });
     }
+    let statuses = Vec::from_iter(answers.iter().filter_map(|answer| answer.status.as_ref()));
     let is_verbose = output.is_verbose();
     output.print(&answers, |writer| {
         table(&answers, is_verbose).write(writer, &tr!("no nodes"))?;
         for line in &members {
             writeln!(writer, "{line}")?;
         }
-        if let Some(line) = edition_line(&answers) {
+        if let Some(line) = edition_line(&statuses) {
             writeln!(writer, "{line}")?;
         }
-        for status in answers.iter().filter_map(|answer| answer.status.as_ref()) {
+        for status in &statuses {
             if let Some(sentence) = stalled_sealing(status) {
                 writeln!(
                     writer,
@@ -82,18 +83,17 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
                 )?;
             }
         }
-        write_silent(writer, &answers)?;
-        write_notices(writer, &answers)?;
-        write_evidence(writer, &answers)?;
+        write_silent(writer, &statuses)?;
+        write_notices(writer, &statuses)?;
+        write_evidence(writer, &statuses)?;
         write_witnesses(writer, &answers)
     })?;
-    require_leader(&answers, last_error)
+    require_leader(&statuses, last_error)
 }
 
 /// The park's edition, and a newer one if every node that answers supports it.
-fn edition_line(answers: &[Answer]) -> Option<String> {
-    let statuses = answers.iter().filter_map(|answer| answer.status.as_ref());
-    let editions = statuses.map(|status| status.edition);
+fn edition_line(statuses: &[&Status]) -> Option<String> {
+    let editions = statuses.iter().map(|status| status.edition);
     let park = editions.clone().map(|edition| edition.park).max()?;
 
     let supported = editions.map(|edition| edition.node).min();
@@ -108,9 +108,8 @@ fn edition_line(answers: &[Answer]) -> Option<String> {
 }
 
 /// Lists the non-reporting meters, according to the node with the longest log.
-fn write_silent(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
-    let statuses = answers.iter().filter_map(|answer| answer.status.as_ref());
-    let Some(status) = statuses.max_by_key(|status| status.tree_size) else {
+fn write_silent(writer: &mut dyn Write, statuses: &[&Status]) -> io::Result<()> {
+    let Some(status) = statuses.iter().max_by_key(|status| status.tree_size) else {
         return Ok(());
     };
     if is_left_running(status) {
@@ -140,9 +139,8 @@ fn write_silent(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
 }
 
 /// Lists the gateways' notices once per meter, since a gateway sends them to every node it knows.
-fn write_notices(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
-    let statuses = answers.iter().filter_map(|answer| answer.status.as_ref());
-    let notices = statuses.flat_map(|status| &status.notices.first);
+fn write_notices(writer: &mut dyn Write, statuses: &[&Status]) -> io::Result<()> {
+    let notices = statuses.iter().flat_map(|status| &status.notices.first);
     let notices: Map<MeterId, &MeterNotice> = notices.map(|one| (one.meter, one)).collect();
     for notice in notices.values() {
         writeln!(
@@ -159,9 +157,8 @@ fn write_notices(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
 }
 
 /// A line for each node that keeps evidence, and one on what the log has recorded.
-fn write_evidence(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
-    let mut newest = None;
-    for status in answers.iter().filter_map(|answer| answer.status.as_ref()) {
+fn write_evidence(writer: &mut dyn Write, statuses: &[&Status]) -> io::Result<()> {
+    for status in statuses {
         let EvidenceCounts {
             kept,
             kept_and_recorded: recorded,
@@ -180,11 +177,13 @@ fn write_evidence(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> 
                 )
             )?;
         }
-        newest = newest.max(Some((status.tree_size, status.node)));
     }
-    let statuses = answers.iter().filter_map(|answer| answer.status.as_ref());
-    let mut newest = statuses.filter(|status| newest == Some((status.tree_size, status.node)));
-    let Some(all) = newest.next().map(|status| &status.evidence) else {
+    let rank = |status: &&&Status| (status.tree_size, status.node);
+    let Some(all) = statuses
+        .iter()
+        .max_by_key(rank)
+        .map(|status| &status.evidence)
+    else {
         return Ok(());
     };
     if all.convicted_sequences > 0 {
@@ -308,18 +307,14 @@ fn age(status: &Status) -> Option<String> {
 }
 
 /// Fails if no node answered, or if none of them knows a leader.
-fn require_leader(answers: &[Answer], last_error: Option<ClientError>) -> Result<(), Failure> {
-    let mut answered = answers
-        .iter()
-        .filter_map(|answer| answer.status.as_ref())
-        .peekable();
-    if answered.peek().is_none() {
+fn require_leader(statuses: &[&Status], last_error: Option<ClientError>) -> Result<(), Failure> {
+    if statuses.is_empty() {
         return Err(last_error.map_or_else(
             || Failure::usage(tr!("no node address was specified"), tr!("specify --url")),
             Failure::from,
         ));
     }
-    if answered.all(|status| status.leader.is_none()) {
+    if statuses.iter().all(|status| status.leader.is_none()) {
         return Err(Failure::new(
             Exit::NoQuorum,
             tr!("the cluster has no leader"),

@@ -68,7 +68,13 @@ pub(crate) fn run(
         .map(SettingsFile::read)
         .transpose()?
         .unwrap_or_default();
-    if let Some((count, listen)) = args.machines.zip(args.listen) {
+    let founding = Founding {
+        args,
+        file: &file,
+        settings,
+    };
+    let machines = args.machines.zip(args.listen);
+    let (genesis, certified) = if let Some((count, listen)) = machines {
         let vacancies = Vacancies {
             file: SESSION_FILE,
             listen,
@@ -77,33 +83,32 @@ pub(crate) fn run(
             entries: 0,
             join_flags: String::new(),
         };
-        let (genesis, certified) = with_machines(
-            vacancies,
-            &Founding {
-                args,
-                file: &file,
-                settings,
-            },
-            output,
-        )?;
-        return print(
-            &genesis,
-            names(args, &file)?.1,
-            certified,
-            folder,
-            true,
-            output,
-        );
-    }
-    let records = args.nodes.iter().map(|path| NodeFile::read(path));
+        with_machines(vacancies, &founding, output)?
+    } else {
+        with_node_files(&founding, output)?
+    };
+
+    let display_name = names(args, &file)?.1;
+    let has_joined = machines.is_some();
+    print(
+        &genesis,
+        display_name,
+        certified,
+        folder,
+        has_joined,
+        output,
+    )
+}
+
+fn with_node_files(
+    founding: &Founding<'_>,
+    output: &mut Output<'_>,
+) -> Result<(Genesis, Vec<NewCertificate>), Failure> {
+    let folder = founding.settings.data_dir()?;
+    let records = founding.args.nodes.iter().map(|path| NodeFile::read(path));
     let records = records.collect::<Result<Vec<NodeFile>, _>>()?;
     let requests = records.iter().map(NodeFile::request);
     let requests = requests.collect::<Result<Vec<Option<Request>>, _>>()?;
-    let founding = Founding {
-        args,
-        file: &file,
-        settings,
-    };
     let nodes = Vec::from_iter(records.iter().map(|file| file.node.record()));
     let passphrase = founding.review(nodes.clone(), output)?;
     let (genesis, authority) = founding.create(nodes, passphrase.as_ref().map(|it| it.as_str()))?;
@@ -112,14 +117,7 @@ pub(crate) fn run(
         .flatten()
         .map(|request| authority.certify(request, NODE_DAYS, folder));
     let certified = certified.collect::<Result<Vec<NewCertificate>, _>>()?;
-    print(
-        &genesis,
-        names(args, &file)?.1,
-        certified,
-        folder,
-        false,
-        output,
-    )
+    Ok((genesis, certified))
 }
 
 /// Founds the park on machines that join with tokens, or continues doing so.

@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
-use wattle_client::api::GatewayMeter;
+use wattle_client::api::{GatewayMeter, NodeAddress};
 use wattle_formats::hash::{Hash, sha256};
 
 pub(crate) use channel::Channel;
@@ -69,6 +69,15 @@ impl Application {
     pub(crate) fn fingerprint(&self) -> String {
         let digits = self.digest().to_string();
         format!("{}-{}-{}", &digits[..4], &digits[4..8], &digits[8..12])
+    }
+
+    /// Where clients and peers reach the node.
+    pub(crate) fn address(&self) -> NodeAddress {
+        NodeAddress::new(
+            self.record.node.id,
+            Some(self.api.clone()),
+            Some(self.p2p.clone()),
+        )
     }
 }
 

@@ -132,14 +132,7 @@ impl<'a> Office<'a> {
     }
 
     pub(crate) fn addresses(&self) -> Vec<NodeAddress> {
-        let address = |machine: &Application| {
-            NodeAddress::new(
-                machine.record.node.id,
-                Some(machine.api.clone()),
-                Some(machine.p2p.clone()),
-            )
-        };
-        self.applications.iter().map(address).collect()
+        self.applications.iter().map(Application::address).collect()
     }
 
     /// Sends the files, and ends the session once every node answers as a member.

@@ -181,7 +181,7 @@ impl Survey {
         // A machine that was removed, or left behind by a restore, may still be running.
         answering.retain(|member| {
             let node = member.status.node;
-            voters.contains(&node) || learners.contains(&node) || !is_recorded(node, ledger)
+            voters.contains(&node) || learners.contains(&node) || members.node(node).is_none()
         });
         answering.sort_by_key(|member| std::cmp::Reverse(member.age()));
         if let Some(later) = answering.first().filter(|first| first.age() > newest.age()) {
@@ -305,7 +305,10 @@ pub(super) fn typed_url(typed: &str) -> Result<Option<String>, String> {
 /// restored the park alone.
 fn own_nodes(known: &Known, ledger: &Ledger) -> BTreeSet<NodeId> {
     let mut own = known.own_nodes.clone();
-    if own.iter().any(|node| is_recorded(*node, ledger)) {
+    if own
+        .iter()
+        .any(|node| ledger.members().node(*node).is_some())
+    {
         return own;
     }
 
@@ -315,8 +318,4 @@ fn own_nodes(known: &Known, ledger: &Ledger) -> BTreeSet<NodeId> {
         own.insert(only.id);
     }
     own
-}
-
-fn is_recorded(node: NodeId, ledger: &Ledger) -> bool {
-    ledger.members().records().any(|record| record.id == node)
 }
