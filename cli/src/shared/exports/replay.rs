@@ -2,18 +2,17 @@
 
 use tr::tr;
 use wattle_client::Client;
-use wattle_client::api::EntryRecord;
 use wattle_formats::batch::SignedHeader;
-use wattle_formats::entry::{Dropped, Entry};
+use wattle_formats::entry::Entry;
 use wattle_formats::export::Progress;
 use wattle_formats::genesis::Genesis;
-use wattle_formats::hex;
 use wattle_formats::log::tiles::{TileKind, files_of, parse_bundle};
 use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_office::plan::correction::Pricing;
 use wattle_state::billing::MonthStatus;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 
+use crate::shared::exports::backup::signed_entry;
 use crate::shared::exports::verified::progress;
 use crate::shared::terminal::failure::{Exit, Failure};
 
@@ -66,13 +65,15 @@ fn replay(client: &Client, mut replay: Replay<'_>) -> Result<Ledger, Failure> {
             of: log.sealed,
         });
     }
+    // The log's files end at the last seal. Later entries are served only as JSON.
     let mut next = log.sealed;
     while next < log.committed {
         let records = client.entries(next, log.committed - next)?.entries;
         next = records.last().ok_or_else(damaged)?.index + 1;
         records
             .iter()
-            .filter_map(unsealed_input)
+            .filter_map(signed_entry)
+            .filter(|entry| matches!(entry, Entry::Batch { .. } | Entry::Event { .. }))
             .try_for_each(|entry| replay.take(entry))?;
     }
     replay.apply_batch()?;
@@ -162,28 +163,6 @@ impl<'a> Replay<'a> {
             self.locked = Some((month, closes, self.ledger.clone()));
         }
     }
-}
-
-/// The log's files end at the last seal. Later entries are served only as JSON.
-fn unsealed_input(record: &EntryRecord) -> Option<Entry> {
-    let value = &record.value;
-    let bytes = |name: &str| hex::decode(value[name].as_str()?).ok();
-    if let Some(header) = bytes("header") {
-        let dropped = value["dropped"].as_array()?.iter().map(|item| {
-            Some(Dropped {
-                place: item["place"].as_u64()?.try_into().ok()?,
-                event: item["event"].as_str()?.parse().ok()?,
-            })
-        });
-        return Some(Entry::Batch {
-            header,
-            dropped: dropped.collect::<Option<_>>()?,
-        });
-    }
-    Some(Entry::Event {
-        signed: bytes("signed")?,
-        outcome: serde_json::from_value(value["outcome"].clone()).ok()?,
-    })
 }
 
 fn damaged() -> Failure {

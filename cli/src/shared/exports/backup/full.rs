@@ -333,7 +333,7 @@ fn save_unsealed(client: &Client, out: &Path, mut ledger: Ledger) -> Result<Ledg
 }
 
 /// The input that a replay needs of an entry. It recomputes the fields left empty here.
-fn signed_entry(record: &EntryRecord) -> Option<Entry> {
+pub(crate) fn signed_entry(record: &EntryRecord) -> Option<Entry> {
     let value = &record.value;
     let bytes = |name: &str| hex::decode(value[name].as_str()?).ok();
     let dropped = |item: &Value| {
