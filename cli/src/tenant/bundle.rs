@@ -9,12 +9,13 @@ use wattle_client::api::{ClosedBundle, EventOutcome};
 use wattle_formats::derived::BundleState;
 use wattle_formats::event::Action;
 use wattle_market::collateral::bundle_collateral;
-use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::joint::Leg;
 use wattle_market::order::Side;
 use wattle_market::units::{Money, WattHours};
 use wattle_office::plan::order::{block_placement, submit_block};
 use wattle_state::joint::joint_auction_due;
+use wattle_state::trading::delegation::day_of;
 use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::line;
@@ -119,12 +120,6 @@ fn report(
         _ => Ok(()),
     })?;
     recorded.check()
-}
-
-/// The first interval of the local day.
-fn day_of(interval: DeliveryInterval, utc_offset_minutes: i16) -> DeliveryInterval {
-    let quarter = LocalQuarter::of(interval, utc_offset_minutes).quarter_of_day;
-    interval.minus(u64::from(quarter))
 }
 
 /// The maximum cost of a block order, in a dry run.

@@ -1,8 +1,9 @@
 //! `wattle usage`: a participant's daily totals.
 
 use clap::Args as ClapArgs;
-use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::interval::DeliveryInterval;
 use wattle_reports::daily::Daily;
+use wattle_state::trading::delegation::day_of;
 
 use crate::shared::arguments::time_argument::{Moment, Month};
 use crate::shared::client::accounts;
@@ -73,6 +74,5 @@ fn week(args: &DaysArgs, park: &Park<'_>) -> Result<(DeliveryInterval, DeliveryI
         }
     };
     let first = from.unwrap_or_else(|| to.minus(6 * DeliveryInterval::PER_DAY));
-    let quarter = LocalQuarter::of(first, park.offset()).quarter_of_day;
-    Ok((first.minus(quarter.into()), to))
+    Ok((day_of(first, park.offset()), to))
 }

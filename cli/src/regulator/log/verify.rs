@@ -73,10 +73,7 @@ pub(crate) fn run(
         resumed,
         at: None,
     };
-    let month = match args.month {
-        Some(month) => Some(month.local()?),
-        None => None,
-    };
+    let month = args.month.map(|month| month.local);
     let records = Records::of(&source, settings);
     let context = Context {
         collected,

@@ -259,6 +259,8 @@ impl FromStr for TimeRange {
 /// A month in park time, such as `2026-11`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Month {
+    /// The same month as the market's type.
+    pub(crate) local: LocalMonth,
     first_day: DateTime,
 }
 
@@ -268,34 +270,23 @@ impl FromStr for Month {
     fn from_str(text: &str) -> Result<Month, String> {
         let quoted = format!("{text:?}");
         let wrong = || tr!("invalid month {}; use YYYY-MM, such as 2026-11", quoted);
-        let text = moment::month(text)?.to_string();
+        let local = moment::month(text)?;
+        let text = local.to_string();
         if text.len() != 7 || !text.is_ascii() {
             return Err(wrong());
         }
         let first_day = format!("{text}-01T00:00").parse().map_err(|_| wrong())?;
-        Ok(Month { first_day })
+        Ok(Month { local, first_day })
     }
 }
 
 impl std::fmt::Display for Month {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let year = self.first_day.year();
-        let month = self.first_day.month();
-        write!(formatter, "{year:04}-{month:02}")
+        write!(formatter, "{}", self.local)
     }
 }
 
 impl Month {
-    /// Converts it to the market's month type.
-    pub(crate) fn local(self) -> Result<LocalMonth, Failure> {
-        let year = u32::try_from(self.first_day.year()).ok();
-        let month = u8::try_from(self.first_day.month()).ok();
-        let month = year
-            .zip(month)
-            .and_then(|(year, month)| LocalMonth::new(year, month));
-        month.ok_or_else(out_of_range)
-    }
-
     /// Its first and last delivery interval at this UTC offset.
     pub(crate) fn intervals(
         self,

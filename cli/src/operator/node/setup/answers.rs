@@ -12,8 +12,9 @@ use wattle_defaults::park::UTC_OFFSET_MINUTES;
 use wattle_defaults::province::Province;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::NodeId;
-use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter, Timestamp};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::Price;
+use wattle_state::trading::delegation::day_of;
 use wattle_words::{amount, display_name, moment, shown};
 
 use super::args::{Answer, FirstMonth, SetupArgs};
@@ -283,12 +284,7 @@ impl ParkAnswers {
 
     /// The first interval of a park that is created now.
     pub(super) fn first_interval(&self) -> DeliveryInterval {
-        let now = now();
-        let midnight = now.minus(
-            LocalQuarter::of(now, UTC_OFFSET_MINUTES)
-                .quarter_of_day
-                .into(),
-        );
+        let midnight = day_of(now(), UTC_OFFSET_MINUTES);
         let month = self.first_month.map(month);
         let period = month.and_then(|it| moment::of_month(it, UTC_OFFSET_MINUTES));
         period.map_or(midnight.minus(DeliveryInterval::PER_DAY), |it| it.0)

@@ -10,6 +10,7 @@ use wattle_market::tariff::{Band, CalendarTariff, Season, Tariff};
 use wattle_market::units::Price;
 use wattle_ordered::{Map, Set};
 use wattle_reports::labels::{meter_name, role_name};
+use wattle_reports::schedule;
 use wattle_words::moment::interval_text;
 use wattle_words::table::Table;
 use wattle_words::terminal::shortened;
@@ -373,8 +374,7 @@ fn hours(season: &Season, band: Band) -> Vec<String> {
 
 /// Formats a range of quarter hours, such as `08:00-11:00`.
 fn clock_range(from: u8, until: u8) -> String {
-    let clock = |quarter: u8| format!("{:02}:{:02}", quarter / 4, quarter % 4 * 15);
-    format!("{}-{}", clock(from), clock(until))
+    format!("{}-{}", schedule::time(from), schedule::time(until))
 }
 
 /// The start of an interval in park time, without the UTC offset.
