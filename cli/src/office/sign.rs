@@ -478,10 +478,8 @@ impl Signer<'_> {
 
     fn dismiss(&self, month: &ComparedMonth) -> Result<(), Failure> {
         if self.park.role_of(&self.key.public())? != Role::Treasurer {
-            return Err(Failure::usage(
-                tr!("only the treasurer can dismiss this item"),
-                tr!("run the command on the computer that has {}", TREASURER_KEY),
-            ));
+            let what = tr!("only the treasurer can dismiss this item");
+            return Err(replacement::missing_key(what, TREASURER_KEY));
         }
 
         let registry = self.client.registry()?;

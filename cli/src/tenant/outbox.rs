@@ -207,8 +207,5 @@ fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result
             table.write(writer, &tr!("nothing is waiting to be sent"))
         }
     })?;
-    match first_failure {
-        Some(failure) => Err(failure),
-        None => Ok(()),
-    }
+    first_failure.map_or(Ok(()), Err)
 }

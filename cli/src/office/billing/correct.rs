@@ -18,6 +18,7 @@ use wattle_office::plan::reading::{self, ReadingRequest};
 
 use super::note::{self, Office};
 use crate::shared::changes::billing_rules::rules;
+use crate::shared::changes::replacement::missing_key;
 use crate::shared::changes::review::Gate;
 use crate::shared::changes::{replacement, review};
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
@@ -115,9 +116,9 @@ fn correct(
         records.correction(&new, &args.reason)
     })?;
     let calculated = calculated.ok_or_else(|| {
-        Failure::usage(
+        missing_key(
             tr!("this key may not read the closed months"),
-            tr!("run the command on the computer that has {}", TREASURER_KEY),
+            TREASURER_KEY,
         )
     })??;
     plan.append(calculated.plan.clone());
@@ -197,8 +198,5 @@ fn check_keys(
         }
         _ => return Ok(()),
     };
-    Err(Failure::usage(
-        what,
-        tr!("run the command on the computer that has {}", key),
-    ))
+    Err(missing_key(what, key))
 }

@@ -40,8 +40,7 @@ pub(crate) fn run(args: &CutArgs, output: &mut Output<'_>) -> Result<(), Failure
     if let Some(since) = &args.since {
         return increment(&IncrementBase::read(since)?, args, &source, &policy, output);
     }
-    let genesis = export::genesis(&source)
-        .map_err(|error| Failure::of(Exit::Failure, &error, tr!("download the export again")))?;
+    let genesis = export::genesis(&source)?;
     let offset = genesis.body().utc_offset_minutes;
     match (args.after, args.month) {
         (Some(size), _) => after(size, args, &source, &policy, offset, output),

@@ -116,12 +116,7 @@ impl AvailableKeys {
         if applied.peek().is_none() {
             return Ok(None);
         }
-        let key = self.reader().ok_or_else(|| {
-            missing_key(
-                tr!("recorded values can be replaced only with an office key"),
-                REGISTRAR_KEY,
-            )
-        })?;
+        let key = self.reader().ok_or_else(missing_office_key)?;
         Ok(with_records(park, registry, key, |records| {
             replacement::calculate(applied, (pending, reason), records)
         })??)
@@ -195,11 +190,17 @@ fn is_note(action: &Action) -> bool {
     matches!(action, Action::IssueNote(_))
 }
 
-fn missing_key(what: String, name: &str) -> Failure {
+/// Refuses work that needs the key file `name`, which this computer lacks.
+pub(crate) fn missing_key(what: String, name: &str) -> Failure {
     Failure::usage(
         what,
         tr!("run the command on the computer that has {}", name),
     )
+}
+
+fn missing_office_key() -> Failure {
+    let what = tr!("recorded values can be replaced only with an office key");
+    missing_key(what, REGISTRAR_KEY)
 }
 
 /// Countersigns the notes at these log entries, without asking again about their amounts.
@@ -302,17 +303,11 @@ pub(crate) fn enter_again(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let keys = AvailableKeys::at_hand(park);
-    let no_key = || {
-        missing_key(
-            tr!("recorded values can be replaced only with an office key"),
-            REGISTRAR_KEY,
-        )
-    };
-    let key = keys.reader().ok_or_else(no_key)?;
+    let key = keys.reader().ok_or_else(missing_office_key)?;
     let calculated = with_records(park, registry, key, |records| {
         records.correction(correction, reason)
     })?;
-    let calculated = calculated.ok_or_else(no_key)??;
+    let calculated = calculated.ok_or_else(missing_office_key)??;
     preview.actions.clear();
     preview.append(keys.signable(&calculated, consent)?);
     let gate = Gate::with_key(park, registry, consent, key.clone())

@@ -196,15 +196,12 @@ pub(crate) fn starting_at(
         return Err(verdict(&verified.report));
     }
     if is_resumed {
-        let copy = |error: &dyn std::error::Error| {
-            Failure::of(Exit::Verification, error, tr!("download the export again"))
-        };
-        let (_, checkpoint) = checkpoint(directory).map_err(|what| {
-            Failure::new(Exit::Verification, what, tr!("download the export again"))
-        })?;
+        let next = tr!("download the export again");
+        let (_, checkpoint) =
+            checkpoint(directory).map_err(|what| Failure::new(Exit::Verification, what, &next))?;
         let mut hashed = progress("hashed");
         content::check_from(directory, &checkpoint, first, &mut hashed)
-            .map_err(|error| copy(&error))?;
+            .map_err(|error| Failure::of(Exit::Verification, &error, &next))?;
     }
     if let Some(records) = records {
         records.save_or_warn(&verified.report);

@@ -125,7 +125,7 @@ impl Failure {
         matches!(self, Failure::Described(told) if told.exit == Exit::Usage)
     }
 
-    /// Whether no node answered, or the park could not commit.
+    /// Whether the park is unreachable or has no quorum, so that a later retry may succeed.
     pub(crate) fn is_outage(&self) -> bool {
         matches!(self, Failure::Described(told)
             if matches!(told.exit, Exit::Unreachable | Exit::NoQuorum))
@@ -272,56 +272,48 @@ impl From<wattle_office::plan::Refusal> for Failure {
 
 impl From<ClientError> for Failure {
     fn from(error: ClientError) -> Failure {
-        match &error {
-            ClientError::BadUrl { .. } => Failure::of(Exit::Usage, &error, tr!("correct --url")),
+        let (exit, next) = match &error {
+            ClientError::BadUrl { .. } => (Exit::Usage, tr!("correct --url")),
             ClientError::Unreachable { .. } | ClientError::Tls { .. } => {
-                Failure::of(Exit::Unreachable, &error, tr!("check --url"))
+                (Exit::Unreachable, tr!("check --url"))
             }
-            ClientError::NoQuorum { .. } => {
-                Failure::of(Exit::NoQuorum, &error, tr!("try again later"))
-            }
-            ClientError::Busy { .. } => {
-                Failure::of(Exit::Failure, &error, tr!("try again shortly"))
-            }
-            ClientError::Full { .. } => {
-                let next = tr!("contact the park's operator, who must free up capacity first");
-                Failure::of(Exit::Failure, &error, &next)
-            }
+            ClientError::NoQuorum { .. } => (Exit::NoQuorum, tr!("try again later")),
+            ClientError::Busy { .. } => (Exit::Failure, tr!("try again shortly")),
+            ClientError::Full { .. } => (
+                Exit::Failure,
+                tr!("contact the park's operator, who must free up capacity first"),
+            ),
             ClientError::Refused(Refusal {
                 code,
                 name,
                 sentence,
-            }) => Failure::refusal(*code, name, sentence),
+            }) => return Failure::refusal(*code, name, sentence),
             ClientError::Problem(problem)
                 if problem.name == wattle_client::api::RECOVERY_PENDING =>
             {
-                Failure::new(
+                return Failure::new(
                     Exit::Failure,
                     tr!("private data is unavailable because the park was restored from a backup"),
                     tr!("try again when the operator has finished the recovery"),
-                )
+                );
             }
             ClientError::NodeTooOld { .. } => {
-                let next = tr!("ask the operator to upgrade wattled");
-                Failure::of(Exit::Failure, &error, &next)
+                (Exit::Failure, tr!("ask the operator to upgrade wattled"))
             }
-            ClientError::ProgramTooOld { .. } => {
-                Failure::of(Exit::Failure, &error, tr!("upgrade this program"))
-            }
-            ClientError::Malformed { .. } => {
-                let next = tr!(
-                    "check that --url points to a Wattle node of the same version as this client"
-                );
-                Failure::of(Exit::Failure, &error, &next)
-            }
+            ClientError::ProgramTooOld { .. } => (Exit::Failure, tr!("upgrade this program")),
+            ClientError::Malformed { .. } => (
+                Exit::Failure,
+                tr!("check that --url points to a Wattle node of the same version as this client"),
+            ),
             ClientError::Problem(problem) if problem.status >= 500 => {
-                Failure::of(Exit::Failure, &error, tr!("try again later"))
+                (Exit::Failure, tr!("try again later"))
             }
-            _ => {
-                let next = tr!("check the arguments, and that you are using the right key");
-                Failure::of(Exit::Failure, &error, &next)
-            }
-        }
+            _ => (
+                Exit::Failure,
+                tr!("check the arguments, and that you are using the right key"),
+            ),
+        };
+        Failure::of(exit, &error, next)
     }
 }
 

@@ -92,26 +92,20 @@ pub(super) fn run(
     sent?;
     Yes::default().check(&missing)?;
     let open: Vec<&Row> = rows.iter().filter(|row| row.needs_decision()).collect();
-    match open.first() {
-        None => Ok(()),
-        Some(first) if first.amount.0 < 0 => Err(Failure::new(
-            Exit::Failure,
-            tr!("{n} payment needs a decision" | "{n} payments need a decision" % open.len()),
-            tr!(
-                "follow the remark on line {0}, or keep the payment with --assign {0}=ignore",
-                first.line
-            ),
-        )),
-        Some(first) => Err(Failure::new(
-            Exit::Failure,
-            tr!("{n} payment needs a decision" | "{n} payments need a decision" % open.len()),
-            tr!(
-                "repeat the command with --assign {0}=TENANT, --assign {0}=ignore or \
-                 --part {0}=CNY, and likewise for other lines",
-                first.line
-            ),
-        )),
-    }
+    let next = match open.first() {
+        None => return Ok(()),
+        Some(first) if first.amount.0 < 0 => tr!(
+            "follow the remark on line {0}, or keep the payment with --assign {0}=ignore",
+            first.line
+        ),
+        Some(first) => tr!(
+            "repeat the command with --assign {0}=TENANT, --assign {0}=ignore or \
+             --part {0}=CNY, and likewise for other lines",
+            first.line
+        ),
+    };
+    let what = tr!("{n} payment needs a decision" | "{n} payments need a decision" % open.len());
+    Err(Failure::new(Exit::Failure, what, next))
 }
 
 fn record(

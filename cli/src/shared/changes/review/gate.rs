@@ -15,7 +15,8 @@ use wattle_words::terminal;
 use wattle_words::text::printable;
 
 use super::{Consent, remedy, warn};
-use crate::shared::client::park::{Park, RecordedEvent};
+use crate::shared::changes::replacement::missing_key;
+use crate::shared::client::park::{Park, REGISTRAR_KEY, RecordedEvent};
 use crate::shared::client::records::NodeRecords;
 use crate::shared::terminal::doubts::Yes;
 use crate::shared::terminal::failure::Failure;
@@ -317,13 +318,8 @@ impl ConfirmedAction {
                 .payment_options(park.role_of(&key.public())?)
                 .is_none()
         {
-            return Err(Failure::usage(
-                tr!("only the registrar's own key can set the payment code"),
-                tr!(
-                    "run the command on the computer that has {}",
-                    "registrar.pem"
-                ),
-            ));
+            let what = tr!("only the registrar's own key can set the payment code");
+            return Err(missing_key(what, REGISTRAR_KEY));
         }
 
         if self.has_follow_up {
