@@ -24,6 +24,7 @@ use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 use crate::tenant::account::{balance, login, open, status};
 use crate::tenant::market::{book, price_index, prices, trades};
+use crate::tenant::order::args::OrderCommand;
 use crate::tenant::pool;
 use crate::tenant::{
     agent, bill, bundle, certificate, delegate, efficiency, key, order, outbox, receipt, statement,
@@ -73,7 +74,9 @@ pub(crate) fn run(
         Command::Registrar(command) => registrar::run(command, settings, output),
         Command::Treasurer(command) => treasurer::run(command, settings, output),
         Command::Key(command) => key::run(command, settings, output),
-        Command::Order(command) => order::run(command, settings, output),
+        Command::Order(OrderCommand::Change(args)) => {
+            order::change(args, &Park::open(settings)?, output)
+        }
         Command::Bundle(command) => bundle::run(command, settings, output),
         Command::BrowserKey(command) => browser_keys::run(command, settings, output),
         Command::Delegate(command) => delegate::run(command, settings, output),

@@ -258,9 +258,8 @@ impl Signer<'_> {
 
     fn review(&self, pending: &PendingApproval, registry: &Registry) -> Result<Item, Failure> {
         let whose = |id| ParticipantLabel::of(registry, id).to_string();
-        let no_meters = BTreeMap::new();
         let office = self.park.office(registry);
-        let records = NodeRecords::of_keys(&self.park, registry, Some(&self.key), &no_meters)?;
+        let records = NodeRecords::of_keys(&self.park, registry, Some(&self.key), BTreeMap::new());
         let records = records.with_trial_from(Some(Impact::Routine));
         let mut reviewed = None;
         let mut rejection = None;

@@ -6,6 +6,7 @@ mod change;
 mod worst_case;
 
 pub(crate) use cancel::cancel;
+pub(crate) use change::change;
 
 use serde::Serialize;
 use tr::tr;
@@ -38,16 +39,7 @@ use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::Failure;
 use crate::shared::terminal::output::Output;
 use crate::shared::terminal::trade_table::{self, order_table, side_text};
-use args::{OrderCommand, TradeArgs};
-
-pub(crate) fn run(
-    command: &OrderCommand,
-    settings: &Settings,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    let OrderCommand::Change(args) = command;
-    change::change(args, &Park::open(settings)?, output)
-}
+use args::TradeArgs;
 
 /// `wattle buy` and `wattle sell`.
 pub(crate) fn trade(

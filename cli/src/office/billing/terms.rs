@@ -66,6 +66,7 @@ fn list(park: &Park<'_>, registry: &Registry, output: &mut Output<'_>) -> Result
         &tr!(">ceiling"),
     ]);
     for (from, terms) in all {
+        let percent = |basis_points: u32| shown::percent(i128::from(basis_points));
         let cells = [
             Some(percent(terms.loss_bp)),
             terms.fee_vat_bp.map(percent),
@@ -80,8 +81,4 @@ fn list(park: &Park<'_>, registry: &Registry, output: &mut Output<'_>) -> Result
     let mut document = Document::new(tr!("Resale terms"));
     document.table(table);
     output.document(all, &document, PageFormat::Text)
-}
-
-fn percent(basis_points: u32) -> String {
-    shown::percent(i128::from(basis_points))
 }

@@ -52,7 +52,7 @@ pub(crate) fn with_records<T>(
     key: &SigningKey,
     plan: impl FnOnce(&mut dyn Records) -> T,
 ) -> Result<T, Failure> {
-    NodeRecords::of_keys(park, registry, Some(key), &BTreeMap::new())?.run(plan)
+    NodeRecords::of_keys(park, registry, Some(key), BTreeMap::new()).run(plan)
 }
 
 /// `None` if the key may not read it, or if the node does not have it. The ledger then explains
@@ -93,18 +93,18 @@ impl<'a> NodeRecords<'a> {
         park: &'a Park<'a>,
         registry: &'a Registry,
         key: Option<&SigningKey>,
-        meter_keys: &BTreeMap<MeterId, SigningKey>,
-    ) -> Result<Self, Failure> {
+        meter_keys: BTreeMap<MeterId, SigningKey>,
+    ) -> Self {
         let reader = |key: &SigningKey| (park.private_client(key.clone()), key.clone());
-        Ok(NodeRecords {
+        NodeRecords {
             park,
             registry,
             signer: key.map(reader),
-            meter_keys: meter_keys.clone(),
+            meter_keys,
             tried_from: None,
             registers: RefCell::default(),
             failure: RefCell::new(None),
-        })
+        }
     }
 
     /// Also tries the office's plans of at least this impact on a copy of the park's state.

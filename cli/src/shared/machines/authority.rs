@@ -105,7 +105,7 @@ impl Authority {
             folder::rename(&folder.join(file), &folder.join(format!("{file}.old")))?;
         }
         for (name, text) in [(CERTIFICATE_FILE, &own), (CHAIN_FILE, &chain)] {
-            write(&folder.join(name), text)?;
+            folder::replace(&folder.join(name), text.as_bytes())?;
         }
         // The key is written last, so that its presence implies that the other files exist.
         keyfile::write_der(&folder.join(KEY_FILE), key.serialized_der(), passphrase)?;
@@ -168,7 +168,7 @@ impl Authority {
             // The first endorsement stays, for clients that know only the founding key.
             let first = chain.split_inclusive("-----END CERTIFICATE-----\n").next();
             chain = first.unwrap_or_default().to_owned() + &endorsement(&name, &key, &registrar)?;
-            write(&folder.join(CHAIN_FILE), &chain)?;
+            folder::replace(&folder.join(CHAIN_FILE), chain.as_bytes())?;
         }
         let issuer = Issuer::from_ca_cert_pem(&own, key).map_err(certificate_error)?;
         Ok(Authority {
@@ -214,7 +214,8 @@ impl Authority {
                 )
             );
         }
-        write(&path, &self_signed(&name, permitted, self.issuer.key())?)
+        let own = self_signed(&name, permitted, self.issuer.key())?;
+        folder::replace(&path, own.as_bytes())
     }
 
     /// Issues a certificate for a node's API and writes it to `folder`, replacing any older one.
@@ -228,17 +229,17 @@ impl Authority {
         self.permit(request)?;
         let node = request.node();
         let mut params = params(&format!("node {node}"), i64::from(days))?;
-        params.subject_alt_names = request.names().to_vec();
+        params.subject_alt_names = request.names.clone();
         params.is_ca = IsCa::ExplicitNoCa;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
         params.use_authority_key_identifier_extension = true;
         let until = params.not_after.date().to_string();
         let signed: Certificate = params
-            .signed_by(request.key(), &self.issuer)
+            .signed_by(&request.key, &self.issuer)
             .map_err(certificate_error)?;
         let file = folder.join(certificate_file(node));
-        write(&file, &(signed.pem() + &self.chain))?;
+        folder::replace(&file, (signed.pem() + &self.chain).as_bytes())?;
         Ok(NewCertificate {
             node,
             file,
@@ -314,8 +315,15 @@ fn self_signed(
 
 /// The CA certificate that Wattle's clients verify. They trust it for this park only.
 fn endorsement(name: &str, key: &KeyPair, registrar: &SigningKey) -> Result<String, Failure> {
-    let root = params(&registrar.public().to_string(), AUTHORITY_DAYS)?;
-    let issuer = Issuer::new(root, Registrar::new(registrar));
+    let public = registrar.public();
+    let root = params(&public.to_string(), AUTHORITY_DAYS)?;
+    let issuer = Issuer::new(
+        root,
+        Registrar {
+            key: registrar,
+            public,
+        },
+    );
     Ok(authority_params(name)?
         .signed_by(key, &issuer)
         .map_err(certificate_error)?
@@ -347,10 +355,6 @@ fn params(name: &str, days: i64) -> Result<CertificateParams, Failure> {
     Ok(params)
 }
 
-fn write(path: &Path, text: &str) -> Result<(), Failure> {
-    folder::replace(path, text.as_bytes())
-}
-
 fn named(name: &str) -> DistinguishedName {
     let mut names = DistinguishedName::new();
     names.push(DnType::CommonName, name);
@@ -370,13 +374,6 @@ fn certificate_error(error: impl std::fmt::Display) -> Failure {
 struct Registrar<'a> {
     key: &'a SigningKey,
     public: PublicKey,
-}
-
-impl Registrar<'_> {
-    fn new(key: &SigningKey) -> Registrar<'_> {
-        let public = key.public();
-        Registrar { key, public }
-    }
 }
 
 impl PublicKeyData for Registrar<'_> {

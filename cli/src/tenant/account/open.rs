@@ -41,10 +41,7 @@ pub(crate) fn run(
     };
     // A ticket is valid only at the node that issued it.
     let url = format!("{}/open?ticket={ticket}{to}", client.url());
-    show(OpenedPage { url }, only_print, output)
-}
-
-fn show(opened: OpenedPage, only_print: bool, output: &mut Output<'_>) -> Result<(), Failure> {
+    let opened = OpenedPage { url };
     output.print(&opened, |writer| line(writer, &opened.url))?;
     if !only_print && !output.is_json() && std::io::stdout().is_terminal() {
         // Ignore a missing browser, because the URL was printed and can be copied.

@@ -17,7 +17,7 @@ use crate::shared::terminal::output::Output;
 
 /// Changes an open order's quantity or limit price, keeping whichever is not given. A change that
 /// failed and is still queued counts as made.
-pub(super) fn change(
+pub(crate) fn change(
     args: &ChangeArgs,
     park: &Park<'_>,
     output: &mut Output<'_>,

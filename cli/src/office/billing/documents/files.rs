@@ -55,12 +55,8 @@ pub(super) fn notices(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = books.park;
-    let records = NodeRecords::of_keys(
-        park,
-        &books.registry,
-        Some(&park.reader_key()?),
-        &BTreeMap::new(),
-    )?;
+    let key = park.reader_key()?;
+    let records = NodeRecords::of_keys(park, &books.registry, Some(&key), BTreeMap::new());
     let copy = records.ledger()?.zip(records.park_books()?);
     let (ledger, closed) = copy.ok_or_else(|| {
         Failure::new(

@@ -495,7 +495,7 @@ fn decide(
     for meter in meanings.meters(mapping, &registry) {
         keys.insert(meter, park.reading_key(meter)?);
     }
-    NodeRecords::of_keys(park, &registry, None, &keys)?
+    NodeRecords::of_keys(park, &registry, None, keys)
         .run(|records| meanings.decide(mapping, park.office(&registry), records))
 }
 

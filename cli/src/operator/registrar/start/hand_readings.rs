@@ -78,7 +78,7 @@ impl HandReadings {
     ) -> Result<bool, Failure> {
         let office = park.office(registry);
         let key = park.key(REGISTRAR_KEY).ok();
-        let records = NodeRecords::of_keys(park, registry, key.as_ref(), &BTreeMap::new())?;
+        let records = NodeRecords::of_keys(park, registry, key.as_ref(), BTreeMap::new());
 
         records
             .with_trial_from(Some(Impact::Replacement))

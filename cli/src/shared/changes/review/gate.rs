@@ -142,12 +142,8 @@ impl<'a> Gate<'a> {
         } else {
             Some(Impact::Replacement)
         };
-        let records = NodeRecords::of_keys(
-            self.park,
-            self.registry,
-            self.key.as_ref(),
-            &self.meter_keys,
-        )?;
+        let meter_keys = self.meter_keys.clone();
+        let records = NodeRecords::of_keys(self.park, self.registry, self.key.as_ref(), meter_keys);
         let office = self.park.office(self.registry);
         let reviewed = records
             .with_trial_from(tried_from)

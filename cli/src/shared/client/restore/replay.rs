@@ -102,7 +102,7 @@ fn restore_all(park: &Park<'_>, dismiss: bool) -> Result<ReplaySummary, Failure>
         locked: None,
         kept,
     };
-    replay.open_office()?;
+    replay.open_office();
     let mut tried = BTreeSet::new();
     let mut queue = Vec::new();
     let mut is_stale = true;
@@ -184,13 +184,12 @@ impl Replay<'_> {
         self.keys.iter().find(has_role)
     }
 
-    fn open_office(&mut self) -> Result<(), Failure> {
+    fn open_office(&mut self) {
         let key = self
             .key_of(Role::Treasurer)
             .or_else(|| self.key_of(Role::Registrar));
         self.office = key.map(|key| self.park.private_client(key.clone()));
         self.find_locked_month();
-        Ok(())
     }
 
     /// Until the recovery is finished, only the office's main keys can read this.

@@ -38,8 +38,8 @@ pub(crate) fn api_key(path: &Path, passphrase: Option<&str>) -> Result<KeyPair, 
 /// A request with a valid signature.
 pub(crate) struct Request {
     node: NodeId,
-    names: Vec<SanType>,
-    key: SubjectPublicKeyInfo,
+    pub(super) names: Vec<SanType>,
+    pub(super) key: SubjectPublicKeyInfo,
 }
 
 impl Request {
@@ -111,21 +111,13 @@ impl Request {
         self.node
     }
 
-    pub(super) fn names(&self) -> &[SanType] {
-        &self.names
-    }
-
-    pub(super) fn key(&self) -> &SubjectPublicKeyInfo {
-        &self.key
-    }
-
     pub(crate) fn names_text(&self) -> Vec<String> {
         let text = |name: &SanType| match name {
             SanType::DnsName(name) => name.as_str().to_owned(),
             SanType::IpAddress(address) => address.to_string(),
             other => format!("{other:?}"),
         };
-        self.names().iter().map(text).collect()
+        self.names.iter().map(text).collect()
     }
 }
 

@@ -96,9 +96,7 @@ pub(super) fn write(
     if is_verbose || overview.has_market && overview.participant.is_none() {
         write_lines(writer, &market(overview, registry, park))?;
     }
-    next_steps(overview)
-        .iter()
-        .try_for_each(|text| line(writer, text))
+    line(writer, &next_step(overview))
 }
 
 /// Writes a group of lines, followed by an empty one.
@@ -283,27 +281,27 @@ fn last_price(overview: &Overview) -> Option<(&ClearedInterval, Price)> {
 }
 
 /// The suggested next commands for the user's role.
-fn next_steps(overview: &Overview) -> Vec<String> {
+fn next_step(overview: &Overview) -> String {
     match (&overview.role, &overview.key) {
-        (_, None) => vec![tr!(
-            "next: ask the park office for an invitation, and run: wattle login LINK"
-        )],
-        (None, Some(key)) => vec![tr!(
+        (_, None) => tr!("next: ask the park office for an invitation, and run: wattle login LINK"),
+        (None, Some(key)) => tr!(
             "next: send this public key to your park's registrar: {}",
             key
-        )],
-        (Some(Role::Tenant(_) | Role::Delegate(_)), _) => vec![if overview.points.is_empty() {
-            tr!("next: ask your park's registrar to register a metering point for you")
-        } else if !overview.has_market {
-            tr!("See also: wattle usage, wattle bill")
-        } else {
-            tr!("See also: wattle trades, wattle usage, wattle bill, wattle status --verbose")
-        }],
-        (Some(Role::Registrar), _) => vec![tr!(
-            "next: wattle billing sheet FILE, wattle trades --participant NAME, wattle doctor"
-        )],
-        (Some(Role::Treasurer), _) => vec![tr!("next: wattle treasurer --help")],
-        (Some(Role::Regulator), _) => vec![tr!("next: wattle export --out DIR")],
-        (Some(_), _) => vec![tr!("next: wattle --help")],
+        ),
+        (Some(Role::Tenant(_) | Role::Delegate(_)), _) => {
+            if overview.points.is_empty() {
+                tr!("next: ask your park's registrar to register a metering point for you")
+            } else if !overview.has_market {
+                tr!("See also: wattle usage, wattle bill")
+            } else {
+                tr!("See also: wattle trades, wattle usage, wattle bill, wattle status --verbose")
+            }
+        }
+        (Some(Role::Registrar), _) => {
+            tr!("next: wattle billing sheet FILE, wattle trades --participant NAME, wattle doctor")
+        }
+        (Some(Role::Treasurer), _) => tr!("next: wattle treasurer --help"),
+        (Some(Role::Regulator), _) => tr!("next: wattle export --out DIR"),
+        (Some(_), _) => tr!("next: wattle --help"),
     }
 }
