@@ -205,6 +205,13 @@ fn yuan(money: Money) -> String {
     shown::yuan(money.0.into())
 }
 
+fn utility_bill_text(month: &ClosedMonth) -> String {
+    match &month.bill {
+        Some(bill) => yuan(bill.amount),
+        None => tr!("utility bill" => "pending"),
+    }
+}
+
 /// The landlord's result, for the office.
 fn margin_table(months: &[ClosedMonth], restated: &[MonthTotals]) -> Table {
     let mut table = Table::new(&[
@@ -221,10 +228,7 @@ fn margin_table(months: &[ClosedMonth], restated: &[MonthTotals]) -> Table {
             month.month.to_string(),
             yuan(Money(totals.bills.0.saturating_sub(totals.own_use.0))),
             yuan(totals.notes),
-            month.bill.as_ref().map_or_else(
-                || tr!("utility bill" => "pending"),
-                |bill| yuan(bill.amount),
-            ),
+            utility_bill_text(month),
             totals.kept.map_or_else(String::new, |it| {
                 margin_text(totals.lacks_export_payment, yuan(it))
             }),
@@ -247,10 +251,7 @@ fn grid_table(months: &[ClosedMonth]) -> Table {
         table.row(vec![
             month.month.to_string(),
             yuan(month.collected),
-            month.bill.as_ref().map_or_else(
-                || tr!("utility bill" => "pending"),
-                |bill| yuan(bill.amount),
-            ),
+            utility_bill_text(month),
             month.residue.map_or_else(String::new, yuan),
         ]);
     }

@@ -20,7 +20,7 @@ use wattle_words::document::Block;
 use wattle_words::shown;
 use wattle_words::terminal::paragraph;
 
-use crate::shared::arguments::point::point_of;
+use crate::shared::arguments::point::{own_point, point_of};
 use crate::shared::client::park::{Park, REGISTRAR_KEY, WhoArgs};
 use crate::shared::files::meter_file;
 use crate::shared::files::settings::Settings;
@@ -119,9 +119,8 @@ fn test(
 /// Stores a test on the nodes, and returns the nights that they drew.
 fn start_test(args: &EfficiencyTestArgs, settings: &Settings) -> Result<SwitchOffTest, Failure> {
     let park = Park::open(settings)?;
-    let who = WhoArgs { participant: None };
-    let (client, participant) = park.private_of(&who)?;
-    let site = (participant, point_of(args.point, &who, settings)?);
+    let (client, participant) = park.private_of(&WhoArgs { participant: None })?;
+    let site = (participant, own_point(args.point, settings)?);
 
     let today = Date::of(park.status.park_time_ms, park.offset());
     let request = TestRequest::new(&args.equipment, args.from.unwrap_or(today.plus(1)));
@@ -159,11 +158,10 @@ fn record(
     let (client, site) = if args.all_tenants {
         (park.private_client(park.key(REGISTRAR_KEY)?), None)
     } else {
-        let who = WhoArgs { participant: None };
-        let (client, participant) = park.private_of(&who)?;
+        let (client, participant) = park.private_of(&WhoArgs { participant: None })?;
         (
             client,
-            Some((participant, point_of(args.point, &who, settings)?)),
+            Some((participant, own_point(args.point, settings)?)),
         )
     };
     let nodes = saved_on(client.update_efficiency(site, json!(update).to_string().as_bytes()))?;

@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use clap::Subcommand;
 use serde::Serialize;
 use tr::tr;
-use wattle_formats::event::{Action, rotation_message};
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::registration::{MeterId, Role};
 use wattle_formats::rejection::Rejection;
@@ -129,13 +128,8 @@ fn rotate(
         make(settings, &new_path, no_passphrase)?
     };
     if park.client.key(&new.public()).is_err() {
-        let message = rotation_message(&park.genesis.park(), &old.public(), &new.public());
-        let action = Action::RotateKey {
-            new: new.public(),
-            proof: new.sign(&message),
-        };
-        let recorded = park.submit_plain(&old, action)?;
-        recorded.check()?;
+        park.submit_plain(&old, park.rotation(&old, &new))?
+            .check()?;
         inform!("{}", tr!("The park now accepts only the new key."));
     }
     set_aside(path, Some(&old))?;

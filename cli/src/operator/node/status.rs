@@ -178,12 +178,10 @@ fn write_evidence(writer: &mut dyn Write, statuses: &[&Status]) -> io::Result<()
             )?;
         }
     }
-    let rank = |status: &&&Status| (status.tree_size, status.node);
-    let Some(all) = statuses
+    let newest = statuses
         .iter()
-        .max_by_key(rank)
-        .map(|status| &status.evidence)
-    else {
+        .max_by_key(|status| (status.tree_size, status.node));
+    let Some(all) = newest.map(|status| &status.evidence) else {
         return Ok(());
     };
     if all.convicted_sequences > 0 {

@@ -31,14 +31,7 @@ pub(crate) enum CapacityCommand {
     /// tenants.
     Set(CapacitySetArgs),
     /// Return to individual demand charges for each point
-    End {
-        /// Apply to billing months that start at or after this interval [default: the next open
-        /// interval]
-        #[arg(long, value_name = "TIME")]
-        from: Option<Moment>,
-        #[command(flatten)]
-        review: ReviewArgs,
-    },
+    End(EndArgs),
     /// Set a point's contracted capacity
     ///
     /// Capacity can be raised monthly and lowered after twelve months. A point without a contract
@@ -104,14 +97,18 @@ pub(crate) enum GridCommand {
     /// to tenants with `wattle treasurer bill lines`.
     Set(GridSetArgs),
     /// End these terms and charge only the tariff
-    End {
-        /// Apply to billing months that start at or after this interval [default: the next open
-        /// interval]
-        #[arg(long, value_name = "TIME")]
-        from: Option<Moment>,
-        #[command(flatten)]
-        review: ReviewArgs,
-    },
+    End(EndArgs),
+}
+
+/// `wattle registrar capacity end` and `grid end`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct EndArgs {
+    /// Apply to billing months that start at or after this interval [default: the next open
+    /// interval]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) from: Option<Moment>,
+    #[command(flatten)]
+    pub(crate) review: ReviewArgs,
 }
 
 /// `wattle registrar grid set`.
@@ -194,8 +191,8 @@ pub(super) fn capacity(
             from: park.next_open(args.from)?,
             prices: Some(prices(args)?),
         },
-        CapacityCommand::End { from, .. } => Action::SetCapacity {
-            from: park.next_open(*from)?,
+        CapacityCommand::End(args) => Action::SetCapacity {
+            from: park.next_open(args.from)?,
             prices: None,
         },
         CapacityCommand::Contract(args) => contract(args, park, registry)?,
@@ -215,7 +212,7 @@ pub(super) fn grid(command: &GridCommand, park: &Park<'_>) -> Result<Action, Fai
             };
             (args.from, Some(terms))
         }
-        GridCommand::End { from, .. } => (*from, None),
+        GridCommand::End(args) => (args.from, None),
     };
     let from = park.next_open(from)?;
     Ok(Action::SetGridTerms { from, terms })

@@ -118,9 +118,7 @@ pub(super) fn review_args(command: &RegistrarRulesCommand) -> Option<&ReviewArgs
         Capacity(CapacityCommand::Set(args)) => &args.review,
         Capacity(CapacityCommand::Contract(args)) => &args.review,
         Grid(GridCommand::Set(args)) => &args.review,
-        Capacity(CapacityCommand::End { review, .. }) | Grid(GridCommand::End { review, .. }) => {
-            review
-        }
+        Capacity(CapacityCommand::End(args)) | Grid(GridCommand::End(args)) => &args.review,
         _ => return None,
     })
 }

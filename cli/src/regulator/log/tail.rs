@@ -82,7 +82,7 @@ struct Row {
     summary: Option<Summary>,
 }
 
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 struct Summary {
     first_entry: u64,
     reports: u64,
@@ -284,10 +284,7 @@ impl Selection<'_> {
         }
         let mut summary = earlier.unwrap_or(Summary {
             first_entry: line.entry,
-            reports: 0,
-            postings: 0,
-            pool_wh: 0,
-            pools: BTreeMap::new(),
+            ..Summary::default()
         });
         if let Some((interval, energy)) = line.pool.take() {
             let earlier = summary.pools.insert(interval, energy).unwrap_or_default();

@@ -16,7 +16,7 @@ use wattle_client::outbox::{Damaged, OutboxError};
 use wattle_client::sender::{Progress, SendError, Sent};
 use wattle_client::{Client, ClientError, Credentials, Outbox, Sender, keyfile};
 use wattle_formats::codec;
-use wattle_formats::event::{Action, SignedEvent};
+use wattle_formats::event::{Action, SignedEvent, rotation_message};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::limits::EVENT_BYTES_MAX;
@@ -303,6 +303,15 @@ impl<'a> Park<'a> {
     pub(crate) fn credentials(&self, key: SigningKey) -> Credentials {
         let park = self.genesis.park();
         Credentials { park, key }
+    }
+
+    /// The action with which `old` hands its role to `new`.
+    pub(crate) fn rotation(&self, old: &SigningKey, new: &SigningKey) -> Action {
+        let message = rotation_message(&self.genesis.park(), &old.public(), &new.public());
+        Action::RotateKey {
+            new: new.public(),
+            proof: new.sign(&message),
+        }
     }
 
     /// Reads with one of many keys. A new client would first ask for the park's time.

@@ -66,19 +66,11 @@ impl Leaves {
         settings: &Settings,
     ) -> Result<Leaves, Failure> {
         let directory = verified::open(path, policy)?;
-        if let Some(path) = policy {
-            let policy = Some(read_policy(path)?);
-            return Leaves::checked(directory, policy, None, Some(settings), None);
-        }
-
-        let policy = export_policy(&directory, settings)?;
-        Leaves::checked(
-            directory,
-            Some(policy),
-            None,
-            Some(settings),
-            Some(settings),
-        )
+        let (policy, policy_source) = match policy {
+            Some(path) => (Some(read_policy(path)?), None),
+            None => (Some(export_policy(&directory, settings)?), Some(settings)),
+        };
+        Leaves::checked(directory, policy, None, Some(settings), policy_source)
     }
 
     /// `policy_source` has the data directory that the policy came from, if no flag named it.

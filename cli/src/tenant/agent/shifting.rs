@@ -50,6 +50,7 @@ impl Run {
 }
 
 /// The flexible loads' windows, as input to the planner.
+#[derive(Default)]
 pub(super) struct Loads {
     names: Vec<String>,
     pub(super) windows: Vec<FlexibleLoad>,
@@ -59,21 +60,15 @@ pub(super) struct Loads {
 
 impl Loads {
     pub(super) fn new(loads: &[MovableLoad], history: &SiteHistory) -> Loads {
-        let mut names = Vec::new();
-        let mut windows = Vec::new();
-        let mut existing = Vec::new();
+        let mut all = Loads::default();
         for load in loads {
             for window in load.windows(history.now, history.offset) {
-                names.push(load.name.clone());
-                windows.push(window);
-                existing.extend((!load.is_new).then_some(window));
+                all.names.push(load.name.clone());
+                all.windows.push(window);
+                all.existing.extend((!load.is_new).then_some(window));
             }
         }
-        Loads {
-            names,
-            windows,
-            existing,
-        }
+        all
     }
 
     /// The runs of the loads whose window starts at `now`, which later plans no longer cover. A
@@ -294,8 +289,7 @@ pub(super) fn write(
     if runs.is_empty() {
         return Ok(());
     }
-    let heads = [tr!("load"), tr!("from"), tr!("until"), ">kWh".to_owned()];
-    let mut table = Table::new(&heads.each_ref().map(String::as_str));
+    let mut table = Table::of([tr!("load"), tr!("from"), tr!("until"), ">kWh".to_owned()]);
     for run in runs {
         table.row(vec![
             run.name.clone(),

@@ -128,8 +128,7 @@ fn table(
     if is_joint {
         header.extend([tr!(">day-ahead"), tr!(">DA kWh")]);
     }
-    let header: Vec<&str> = header.iter().map(String::as_str).collect();
-    let mut table = Table::new(&header);
+    let mut table = Table::of(header);
     let or_dash = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
     let row = |cleared: &ClearedInterval| {
         let pool = cleared.pool_volume.filter(|_| cleared.settled);

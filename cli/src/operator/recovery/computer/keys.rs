@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use tr::tr;
 use wattle_client::api::{RegisteredKey, Registry};
-use wattle_formats::event::{Action, rotation_message};
+use wattle_formats::event::Action;
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::recovery::{Operation, Request};
 use wattle_formats::registration::Role;
@@ -44,17 +44,7 @@ impl<'a> Replacer<'a> {
     /// that it authorized, whereas replacing it with the recovery key revokes them too.
     pub(super) fn replace_office(&self, recovery: &SigningKey) -> Result<(), Failure> {
         let registrar = self.successor(REGISTRAR_KEY, |new| match self.copy_of_registrar()? {
-            Some(old) => {
-                let message =
-                    rotation_message(&self.park.genesis.park(), &old.public(), &new.public());
-                self.sign(
-                    &old,
-                    Action::RotateKey {
-                        new: new.public(),
-                        proof: new.sign(&message),
-                    },
-                )
-            }
+            Some(old) => self.sign(&old, self.park.rotation(&old, new)),
             None => self.appoint(Role::Registrar, new, recovery),
         })?;
         self.successor(TREASURER_KEY, |new| {

@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use wattle_analysis::green_trace::OpeningStocks;
-use wattle_client::durable;
 use wattle_client::retrying;
 
+use crate::shared::files::folder;
 use crate::shared::terminal::failure::Failure;
 
 #[derive(Serialize, Deserialize)]
@@ -38,13 +38,10 @@ pub(crate) fn read(resume: &Path, log: &str) -> Result<OpeningStocks, Failure> {
 
 /// Replaces the saved stocks.
 pub(crate) fn write(resume: &Path, log: &str, stocks: &OpeningStocks) -> Result<(), Failure> {
-    let path = path(resume);
     let log = log.to_owned();
     let stocks = stocks.clone();
-    let bytes = serde_json::to_vec(&SavedStocks { log, stocks }).map_err(io::Error::from);
-    bytes
-        .and_then(|bytes| durable::replace(&path, &bytes))
-        .map_err(|error| Failure::file("write", &path, &error))
+    let bytes = serde_json::to_vec(&SavedStocks { log, stocks }).map_err(io::Error::from)?;
+    folder::replace(&path(resume), &bytes)
 }
 
 /// Removes stocks that a new resume file does not vouch for.

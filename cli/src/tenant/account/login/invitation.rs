@@ -17,6 +17,7 @@ use wattle_words::text::one_line;
 use crate::shared::changes::review::warn;
 use crate::shared::client::market::{POLL_PAUSE, outlast_outage};
 use crate::shared::client::park::{Park, TENANT_KEY};
+use crate::shared::client::registry::is_denial;
 use crate::shared::client::trust::{self, GENESIS_FILE};
 use crate::shared::files::settings::Settings;
 use crate::shared::files::{folder, secret};
@@ -231,7 +232,9 @@ fn standing(path: &Path, park: &Park<'_>) -> Result<Standing, Failure> {
     };
 
     let registered = match park.client.key(&key.public()) {
-        Err(error) if has_status(&error, 404) => return Ok(Standing::Unregistered(Box::new(key))),
+        Err(ClientError::Problem(problem)) if problem.status == 404 => {
+            return Ok(Standing::Unregistered(Box::new(key)));
+        }
         registered => registered?,
     };
     if registered.revoked.is_some() {
@@ -242,7 +245,7 @@ fn standing(path: &Path, park: &Park<'_>) -> Result<Standing, Failure> {
     }
 
     match status::expiry(&key, park) {
-        Err(error) if has_status(&error, 403) => Ok(Standing::Ending),
+        Err(error) if is_denial(&error) => Ok(Standing::Ending),
         Ok(Some(expires)) if status::is_due_for_renewal(expires, park) => Ok(Standing::Ending),
         expiry => Ok(expiry.map(|_| Standing::Valid)?),
     }
@@ -259,10 +262,6 @@ fn is_given_up(path: &Path, settings: &Settings) -> bool {
         path.display()
     );
     is_closed && question::ask_yes_no(settings, &question) == Some(true)
-}
-
-fn has_status(error: &ClientError, status: u16) -> bool {
-    matches!(error, ClientError::Problem(problem) if problem.status == status)
 }
 
 fn unused() -> String {
