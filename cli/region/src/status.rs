@@ -1,13 +1,27 @@
 //! What a sync found out about a park.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantArray};
 use tr::tr;
 use wattle_formats::hash::Hash;
 use wattle_words::language::translated;
 
 /// A park's status, from the most to the least serious.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    IntoStaticStr,
+    VariantArray,
+)]
 #[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum Status {
     /// The job failed on the regulator's side. This status is never stored.
     Failed,
@@ -36,38 +50,9 @@ pub enum Status {
 }
 
 impl Status {
-    /// Every status, in order.
-    pub const ALL: [Status; 12] = [
-        Status::Failed,
-        Status::SplitView,
-        Status::Invalid,
-        Status::PolicyChange,
-        Status::VerifierTooOld,
-        Status::LimitExceeded,
-        Status::Unreachable,
-        Status::Stalled,
-        Status::Estimates,
-        Status::Recovered,
-        Status::Lagging,
-        Status::Verified,
-    ];
-
     /// The name in JSON and tables.
     pub fn code(self) -> &'static str {
-        match self {
-            Status::Failed => "failed",
-            Status::SplitView => "split_view",
-            Status::Invalid => "invalid",
-            Status::PolicyChange => "policy_change",
-            Status::VerifierTooOld => "verifier_too_old",
-            Status::LimitExceeded => "limit_exceeded",
-            Status::Unreachable => "unreachable",
-            Status::Stalled => "stalled",
-            Status::Estimates => "estimates",
-            Status::Recovered => "recovered",
-            Status::Lagging => "lagging",
-            Status::Verified => "verified",
-        }
+        self.into()
     }
 
     /// The translated name.

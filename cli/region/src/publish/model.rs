@@ -7,6 +7,7 @@ use std::fmt;
 use std::ops::{Range, RangeInclusive};
 
 use serde::Serialize;
+use strum::VariantArray;
 use wattle_formats::books::Withheld;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_ordered::Set;
@@ -50,7 +51,7 @@ pub(super) enum Period {
 }
 
 /// Why figures are left out of the totals.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, VariantArray)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Exclusion {
     Invalid,

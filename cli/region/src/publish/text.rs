@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
+use strum::VariantArray as _;
 use tr::tr;
 
 use super::indicators::Outcome;
@@ -21,7 +22,7 @@ pub(super) struct StatusText {
 
 /// Every published status, the most serious first.
 pub(super) fn statuses() -> Vec<StatusText> {
-    let describe = |status: Status| {
+    let describe = |&status: &Status| {
         let (tone, meaning) = match status {
             Status::Failed => return None,
             Status::SplitView => (
@@ -70,7 +71,7 @@ pub(super) fn statuses() -> Vec<StatusText> {
             meaning,
         })
     };
-    let mut all: Vec<_> = Status::ALL.into_iter().filter_map(describe).collect();
+    let mut all: Vec<_> = Status::VARIANTS.iter().filter_map(describe).collect();
     all.push(StatusText {
         code: UNCHECKED,
         label: tr!("not checked recently"),
@@ -100,23 +101,8 @@ pub(super) fn exclusion(reason: Exclusion) -> String {
 }
 
 pub(super) fn exclusions() -> BTreeMap<Exclusion, String> {
-    use Exclusion::{
-        Contradicted, DoubleClaim, Duplicate, FewParticipants, Invalid, NoData, NotRestatable,
-        Open, SplitView,
-    };
-    [
-        Invalid,
-        SplitView,
-        DoubleClaim,
-        FewParticipants,
-        NotRestatable,
-        Contradicted,
-        Duplicate,
-        Open,
-        NoData,
-    ]
-    .map(|it| (it, exclusion(it)))
-    .into()
+    let reasons = Exclusion::VARIANTS.iter();
+    reasons.map(|&reason| (reason, exclusion(reason))).collect()
 }
 
 pub(super) fn outcomes() -> BTreeMap<Outcome, String> {
