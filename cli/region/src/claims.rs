@@ -15,7 +15,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_words::moment;
 use wattle_words::table::Table;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode, Serialize)]
+#[serde(rename_all = "snake_case")]
 pub(crate) enum Kind {
     Plant,
     Meter,
@@ -31,19 +32,6 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    pub(crate) fn code(self) -> &'static str {
-        match self {
-            Kind::Plant => "plant",
-            Kind::Meter => "meter",
-            Kind::Certificate => "certificate",
-            Kind::MeterKey => "meter_key",
-            Kind::GenerationCurve => "generation_curve",
-            Kind::RetractedPlant => "retracted_plant",
-            Kind::RetractedMeter => "retracted_meter",
-            Kind::RepeatedPlant => "repeated_plant",
-        }
-    }
-
     pub(crate) fn label(self) -> String {
         match self {
             Kind::Plant => tr!("Same plant code"),

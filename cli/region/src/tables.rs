@@ -17,6 +17,7 @@ mod trades;
 
 pub use reader::{Reader, Registrations};
 
+use serde::Serialize;
 use wattle_formats::export::IndexedEntry;
 use wattle_market::units::{Money, Price, WattHours};
 
@@ -153,6 +154,15 @@ pub fn number(value: impl TryInto<i64>) -> Cell {
 /// A cell of a label or text column.
 pub fn words(value: impl Into<String>) -> Cell {
     Some(Value::Words(value.into()))
+}
+
+/// A cell with an enum's name in JSON.
+pub(crate) fn code(value: impl Serialize) -> Cell {
+    json_name(value).and_then(words)
+}
+
+fn json_name(value: impl Serialize) -> Option<String> {
+    serde_json::from_value(serde_json::to_value(value).ok()?).ok()
 }
 
 fn energy(value: WattHours) -> Cell {

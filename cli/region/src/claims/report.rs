@@ -31,9 +31,7 @@ pub struct Report {
 #[derive(Debug, Serialize)]
 struct FindingRow {
     finding: usize,
-    kind: &'static str,
-    #[serde(skip)]
-    label: String,
+    kind: Kind,
     parks: Vec<String>,
     assets: Vec<Side>,
 }
@@ -100,7 +98,7 @@ impl Report {
             document.text(tr!("Not compared: {0}", self.not_compared.join(", ")));
         }
         for listed in self.claims.iter().chain(&self.leads) {
-            document.heading(format!("{}. {}", listed.finding, listed.label));
+            document.heading(format!("{}. {}", listed.finding, listed.kind.label()));
             let local = match listed.assets[0].meter {
                 Some(_) => tr!(">meter"),
                 None => tr!(">point"),
@@ -166,8 +164,7 @@ impl FindingRow {
         };
         FindingRow {
             finding: finding.number,
-            kind: finding.kind.code(),
-            label: finding.kind.label(),
+            kind: finding.kind,
             parks: survey.ids(finding),
             assets: finding.parties.iter().map(side).collect(),
         }

@@ -2,7 +2,6 @@
 
 use std::fmt::Write as _;
 
-use serde::Serialize;
 use wattle_formats::hash::{RunningHash, sha256};
 use wattle_market::interval::LocalMonth;
 use wattle_ordered::Set;
@@ -20,7 +19,9 @@ use crate::limits::PARKS_PER_FILE_MAX;
 use crate::store::Store;
 use crate::survey::read_part;
 use crate::tables::parquet::ParquetWriter;
-use crate::tables::{Cell, Column, Value, flag, integer, label, number, text, utc, wide, words};
+use crate::tables::{
+    Cell, Column, Value, code, flag, integer, label, number, text, utc, wide, words,
+};
 
 /// Change this with the columns or privacy rules of `intervals`, to rewrite closed months.
 const INTERVALS_VERSION: u8 = 1;
@@ -58,11 +59,6 @@ fn source(park: &Park<'_>, head: Option<Head>) -> [Cell; 3] {
         head.and_then(|it| number(it.tree_size)),
         head.and_then(|it| words(it.root.to_string())),
     ]
-}
-
-/// An enum's name in JSON.
-fn code(value: impl Serialize) -> Cell {
-    words(serde_json::to_value(value).ok()?.as_str()?)
 }
 
 fn amounts<const N: usize>(values: Option<[i128; N]>) -> [Cell; N] {
@@ -179,7 +175,7 @@ fn assets<'a>(parks: impl Iterator<Item = &'a Park<'a>>) -> Vec<u8> {
             table.row(
                 park,
                 [
-                    words(kind.code()),
+                    code(kind),
                     number(count.assets),
                     number(count.unidentified),
                     number(contested.len()),
@@ -212,7 +208,7 @@ fn findings(region: &Region<'_>) -> Vec<u8> {
                 [
                     words(&park.stored.district),
                     number(finding.number),
-                    words(finding.kind.code()),
+                    code(finding.kind),
                     words(level),
                     first,
                     last,

@@ -9,7 +9,7 @@ use wattle_words::language::{Language, within};
 use wattle_words::moment;
 
 use super::model::{Exclusion, Figures, Period, Region, Total};
-use crate::claims::{Inventory, blind_spots, days};
+use crate::claims::{Inventory, Kind, blind_spots, days};
 
 #[derive(Serialize)]
 struct Summary<'a> {
@@ -31,7 +31,7 @@ struct Summary<'a> {
 #[derive(Serialize)]
 struct Finding {
     finding: usize,
-    kind: &'static str,
+    kind: Kind,
     parks: Vec<String>,
     first_day: String,
     last_day: String,
@@ -65,7 +65,7 @@ pub(super) fn json(region: &Region<'_>) -> Vec<u8> {
                 let [first_day, last_day] = days(&overlap.parties, region.offset);
                 Finding {
                     finding: overlap.number,
-                    kind: overlap.kind.code(),
+                    kind: overlap.kind,
                     parks: region.survey.ids(overlap),
                     first_day,
                     last_day,

@@ -1,6 +1,6 @@
 //! `interval_energy`, `bills` and `notes`: the tables of the billing rules.
 
-use wattle_formats::bill::{LineKind, Section};
+use wattle_formats::bill::Section;
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::Action;
@@ -9,7 +9,7 @@ use wattle_formats::metering::MeterValues;
 use wattle_formats::registration::Role;
 
 use super::{
-    Cell, Reader, Row, Table, cny, energy, integer, kwh, label, money, number, price, text,
+    Reader, Row, Table, cny, code, energy, integer, kwh, label, money, number, price, text,
     unit_price, utc, words,
 };
 
@@ -125,7 +125,7 @@ fn bills(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
         ];
         row.extend(reader.participant(Some(bill.participant)));
         row.extend([
-            kind(line.kind),
+            code(line.kind),
             energy(line.energy),
             line.price.and_then(unit_price),
             money(line.amount),
@@ -154,7 +154,7 @@ fn notes(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
         ];
         row.extend(reader.participant(Some(note.participant)));
         row.extend([
-            kind(line.kind),
+            code(line.kind),
             energy(line.energy),
             money(line.amount),
             number(line.vat_bp),
@@ -164,8 +164,4 @@ fn notes(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
         row
     });
     rows.collect()
-}
-
-fn kind(kind: LineKind) -> Cell {
-    words(serde_json::to_value(kind).ok()?.as_str()?)
 }

@@ -6,10 +6,9 @@ use wattle_market::joint::Leg;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
 
-use super::trades::side;
 use super::{
-    Cell, Column, Reader, Row, Table, cny, energy, integer, kwh, label, money, number, price, text,
-    unit_price, utc, words,
+    Cell, Column, Reader, Row, Table, cny, code, energy, integer, kwh, label, money, number, price,
+    text, unit_price, utc, words,
 };
 
 const COLUMNS: [Column; 17] = [
@@ -39,6 +38,7 @@ pub(super) const TABLE: Table = Table {
 };
 
 /// One item of an action that places, changes or cancels orders.
+#[derive(Default)]
 struct OrderRow {
     item: usize,
     /// The index of the item's outcome. All legs of a block order share one.
@@ -60,13 +60,7 @@ impl OrderRow {
             item,
             judged: item,
             action,
-            order: None,
-            leg: None,
-            point: None,
-            quantity: None,
-            limit: None,
-            minimum: None,
-            bundle_limit: None,
+            ..OrderRow::default()
         }
     }
 
@@ -187,7 +181,7 @@ fn row(reader: &Reader, entry: &IndexedEntry, asked: OrderRow) -> Row {
     row.extend(reader.participant(reader.author()));
     row.extend([
         asked.point.and_then(|point| number(point.0)),
-        asked.leg.and_then(|leg| words(side(leg.side))),
+        asked.leg.and_then(|leg| code(leg.side)),
         asked.quantity,
         asked.limit,
         asked.minimum,

@@ -9,9 +9,8 @@ use wattle_market::point::PointId;
 use wattle_market::settlement::{Account, PostingKind};
 use wattle_market::units::Money;
 
-use super::settlements::run_name;
 use super::{
-    Cell, Column, Reader, Row, Table, cny, integer, label, money, number, text, utc, words,
+    Cell, Column, Reader, Row, Table, cny, code, integer, label, money, number, text, utc, words,
 };
 
 const COLUMNS: [Column; 13] = [
@@ -37,10 +36,11 @@ pub(super) const TABLE: Table = Table {
 };
 
 /// One movement.
+#[derive(Default)]
 struct PostingRow {
-    account: &'static str,
+    account: Cell,
     participant: Option<ParticipantId>,
-    kind: &'static str,
+    kind: Cell,
     amount: Money,
     run: Cell,
     interval: Option<DeliveryInterval>,
@@ -48,24 +48,10 @@ struct PostingRow {
     month: Cell,
 }
 
-fn kind_name(kind: PostingKind) -> &'static str {
-    match kind {
-        PostingKind::Forward => "forward",
-        PostingKind::Pool => "pool",
-        PostingKind::Grid => "grid",
-        PostingKind::Balancing => "balancing",
-        PostingKind::Wheeling => "wheeling",
-        PostingKind::Replacement => "replacement",
-    }
-}
-
-fn account_name(account: Account) -> &'static str {
+fn account_name(account: Account) -> Cell {
     match account {
-        Account::Point(_) => "participant",
-        Account::Clearing => "clearing",
-        Account::Grid => "grid",
-        Account::Balancing => "balancing",
-        Account::Network => "network",
+        Account::Point(_) => words("participant"),
+        account => code(account),
     }
 }
 
@@ -92,10 +78,10 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
             ..
         } => {
             let one = |(kind, amount): &(PostingKind, Money)| PostingRow {
-                run: words(run_name(*run)),
+                run: code(run),
                 interval: Some(*interval),
                 point: Some(*point),
-                ..of_participant(*participant, kind_name(*kind), *amount)
+                ..of_participant(*participant, code(kind), *amount)
             };
             postings.iter().map(one).collect()
         }
@@ -113,9 +99,9 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
         } => {
             let one = |(account, kind, amount): &(Account, PostingKind, Money)| PostingRow {
                 account: account_name(*account),
-                run: words(run_name(*run)),
+                run: code(run),
                 interval: Some(*interval),
-                ..of_participant(None, kind_name(*kind), *amount)
+                ..of_participant(None, code(kind), *amount)
             };
             postings.iter().map(one).collect()
         }
@@ -129,7 +115,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
 
 /// Movements that belong to no interval.
 fn of_account(participant: Option<ParticipantId>, fact: &Fact) -> Vec<PostingRow> {
-    let of = |kind, amount| of_participant(participant, kind, amount);
+    let of = |kind: &str, amount| of_participant(participant, words(kind), amount);
     let negative = |amount: Money| Money(amount.0.saturating_neg());
     let (moved, month) = match fact {
         Fact::FundsMoved { amount } => {
@@ -184,32 +170,21 @@ fn of_account(participant: Option<ParticipantId>, fact: &Fact) -> Vec<PostingRow
     moved.map(in_month).collect()
 }
 
-fn of_participant(
-    participant: Option<ParticipantId>,
-    kind: &'static str,
-    amount: Money,
-) -> PostingRow {
+fn of_participant(participant: Option<ParticipantId>, kind: Cell, amount: Money) -> PostingRow {
     PostingRow {
-        account: "participant",
+        account: words("participant"),
         participant,
         kind,
         amount,
-        run: None,
-        interval: None,
-        point: None,
-        month: None,
+        ..PostingRow::default()
     }
 }
 
 fn row(reader: &Reader, entry: &IndexedEntry, moved: PostingRow) -> Row {
     let interval = moved.interval.map(|interval| reader.interval(interval));
-    let mut row = vec![
-        number(entry.index),
-        reader.batch_time(),
-        words(moved.account),
-    ];
+    let mut row = vec![number(entry.index), reader.batch_time(), moved.account];
     row.extend(reader.participant(moved.participant));
-    row.extend([words(moved.kind), money(moved.amount), moved.run]);
+    row.extend([moved.kind, money(moved.amount), moved.run]);
     row.extend(interval.unwrap_or_default());
     row.extend([moved.point.and_then(|point| number(point.0)), moved.month]);
     row

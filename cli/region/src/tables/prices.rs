@@ -5,9 +5,8 @@ use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::export::IndexedEntry;
 
-use super::settlements::run_name;
 use super::{
-    Column, Reader, Row, Table, energy, integer, kwh, label, number, price, unit_price, utc, words,
+    Column, Reader, Row, Table, code, energy, integer, kwh, label, number, price, unit_price, utc,
 };
 
 const COLUMNS: [Column; 11] = [
@@ -53,11 +52,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
         } => (*interval, *run, terms, *pool_price, *pool_volume),
         _ => return Vec::new(),
     };
-    let mut row = vec![
-        number(entry.index),
-        reader.batch_time(),
-        words(run_name(run)),
-    ];
+    let mut row = vec![number(entry.index), reader.batch_time(), code(run)];
     row.extend(reader.interval(interval));
     row.extend([
         unit_price(terms.feed_in),

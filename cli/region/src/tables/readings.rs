@@ -2,12 +2,12 @@
 
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::export::IndexedEntry;
-use wattle_formats::registration::{MeterId, MeterKind, Role};
+use wattle_formats::registration::{MeterId, Role};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
 use super::{
-    Cell, Column, Reader, Row, Table, energy, integer, kwh, label, number, text, utc, words,
+    Cell, Column, Reader, Row, Table, code, energy, integer, kwh, label, number, text, utc, words,
 };
 
 const COLUMNS: [Column; 15] = [
@@ -33,18 +33,6 @@ pub(super) const TABLE: Table = Table {
     columns: &COLUMNS,
     rows,
 };
-
-/// The value of the `meter_kind` column.
-pub(super) fn kind_name(kind: MeterKind) -> &'static str {
-    match kind {
-        MeterKind::Generation => "generation",
-        MeterKind::Load => "load",
-        MeterKind::Charge => "charge",
-        MeterKind::Discharge => "discharge",
-        MeterKind::Import => "import",
-        MeterKind::Export => "export",
-    }
-}
 
 /// A register reading and its source.
 struct Register<'a> {
@@ -152,7 +140,7 @@ fn row(reader: &Reader, entry: &IndexedEntry, register: &Register<'_>) -> Row {
     row.extend(reader.interval_by_end(interval));
     row.extend([
         register.meter.and_then(|meter| number(meter.0)),
-        kind.and_then(|kind| words(kind_name(*kind))),
+        kind.and_then(code),
         point.and_then(|point| number(point.0)),
     ]);
     row.extend(reader.participant(participant));

@@ -9,10 +9,9 @@ use wattle_market::point::PointId;
 use wattle_market::settlement::{GreenSplit, PointSettlement, PointTerms};
 use wattle_market::units::{Money, WattHours};
 
-use super::readings::kind_name;
 use super::{
-    Cell, Column, Reader, Row, Table, cny, energy, integer, kwh, label, money, number, price, text,
-    unit_price, utc, words,
+    Cell, Column, Reader, Row, Table, cny, code, energy, integer, json_name, kwh, label, money,
+    number, price, text, unit_price, utc, words,
 };
 
 const COLUMNS: [Column; 31] = [
@@ -66,14 +65,6 @@ struct SettlementRow<'a> {
     line: &'a PointSettlement,
     /// The credit of the run before.
     before: Option<Money>,
-}
-
-/// The value of the `run` column.
-pub(super) fn run_name(run: Run) -> &'static str {
-    match run {
-        Run::Initial => "initial",
-        Run::Final => "final",
-    }
 }
 
 fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
@@ -140,17 +131,9 @@ fn row(reader: &Reader, entry: &IndexedEntry, found: &SettlementRow<'_>) -> Row 
         surplus,
         lost,
     } = line.green;
-    let substituted: Vec<&str> = found
-        .substituted
-        .iter()
-        .map(|kind| kind_name(*kind))
-        .collect();
+    let substituted = Vec::from_iter(found.substituted.iter().filter_map(json_name));
     let gain = line.credit.checked_sub(line.grid_alone);
-    let mut row = vec![
-        number(entry.index),
-        reader.batch_time(),
-        words(run_name(found.run)),
-    ];
+    let mut row = vec![number(entry.index), reader.batch_time(), code(found.run)];
     row.extend(reader.interval(found.interval));
     row.extend(reader.participant(found.participant));
     row.extend([

@@ -1,6 +1,6 @@
 //! `trades`: each leg of each trade.
 
-use wattle_formats::derived::{BundleState, Fact, TradeRole};
+use wattle_formats::derived::{BundleState, Fact};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{OrderId, OrderItem};
 use wattle_formats::export::IndexedEntry;
@@ -11,7 +11,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 
 use super::{
-    Cell, Column, Reader, Row, Table, cny, energy, integer, kwh, label, number, price, text,
+    Cell, Column, Reader, Row, Table, cny, code, energy, integer, kwh, label, number, price, text,
     unit_price, utc, words,
 };
 
@@ -39,14 +39,6 @@ pub(super) const TABLE: Table = Table {
     columns: &COLUMNS,
     rows,
 };
-
-/// The word for a side.
-pub(super) fn side(side: Side) -> &'static str {
-    match side {
-        Side::Buy => "buy",
-        Side::Sell => "sell",
-    }
-}
 
 /// One leg of a trade, and the market in which it was matched.
 struct TradeRow<'a> {
@@ -102,13 +94,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
             filled,
             price,
             role,
-        } => {
-            let role = match role {
-                TradeRole::Maker => "maker",
-                TradeRole::Taker => "taker",
-            };
-            simple(order, item, *filled, *price, "continuous", words(role))
-        }
+        } => simple(order, item, *filled, *price, "continuous", code(role)),
         Fact::JointFilled {
             order,
             item,
@@ -156,7 +142,7 @@ fn row(reader: &Reader, entry: &IndexedEntry, traded: TradeRow<'_>) -> Row {
     row.extend(reader.participant(traded.participant));
     row.extend([
         number(traded.point.0),
-        words(side(leg.side)),
+        code(leg.side),
         words(traded.market),
         traded.role,
         energy(leg.quantity),
