@@ -1,13 +1,11 @@
 //! `settlements`: the result of each settlement run for each point and interval.
 
-use wattle_formats::derived::{Fact, Run};
+use wattle_formats::books::{Booking, PointRun};
 use wattle_formats::entry::Entry;
 use wattle_formats::export::IndexedEntry;
-use wattle_formats::registration::{MeterKind, ParticipantId};
-use wattle_market::interval::DeliveryInterval;
-use wattle_market::point::PointId;
-use wattle_market::settlement::{GreenSplit, PointSettlement, PointTerms};
-use wattle_market::units::{Money, WattHours};
+use wattle_formats::registration::ParticipantId;
+use wattle_market::settlement::GreenSplit;
+use wattle_market::units::WattHours;
 
 use super::{
     Cell, Column, Reader, Row, Table, cny, code, energy, integer, json_name, kwh, label, money,
@@ -54,19 +52,6 @@ pub(super) const TABLE: Table = Table {
     rows,
 };
 
-/// One point's settlement.
-struct SettlementRow<'a> {
-    participant: Option<ParticipantId>,
-    interval: DeliveryInterval,
-    point: PointId,
-    run: Run,
-    terms: &'a PointTerms,
-    substituted: &'a [MeterKind],
-    line: &'a PointSettlement,
-    /// The credit of the run before.
-    before: Option<Money>,
-}
-
 fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
     let Entry::Derived {
         participant, fact, ..
@@ -74,54 +59,22 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
     else {
         return Vec::new();
     };
-    let found = match fact {
-        Fact::PointSettled {
-            interval,
-            point,
-            run,
-            terms,
-            substituted,
-            line,
-            ..
-        } => SettlementRow {
-            participant: *participant,
-            interval: *interval,
-            point: *point,
-            run: *run,
-            terms,
-            substituted,
-            line,
-            before: None,
-        },
-        Fact::PointAdjusted {
-            interval,
-            point,
-            run,
-            terms,
-            substituted,
-            before,
-            line,
-            ..
-        } => SettlementRow {
-            participant: *participant,
-            interval: *interval,
-            point: *point,
-            run: *run,
-            terms,
-            substituted,
-            line,
-            before: before.as_ref().map(|line| line.credit),
-        },
-        _ => return Vec::new(),
-    };
-    vec![row(reader, entry, &found)]
+    match Booking::of(fact) {
+        Booking::Point(run) => vec![row(reader, entry, *participant, &run)],
+        _ => Vec::new(),
+    }
 }
 
 fn sum(parts: &[WattHours]) -> Cell {
     number(parts.iter().map(|part| i128::from(part.0)).sum::<i128>())
 }
 
-fn row(reader: &Reader, entry: &IndexedEntry, found: &SettlementRow<'_>) -> Row {
+fn row(
+    reader: &Reader,
+    entry: &IndexedEntry,
+    participant: Option<ParticipantId>,
+    found: &PointRun<'_>,
+) -> Row {
     let line = found.line;
     let pool = &line.pool;
     let rest = &line.unmatched;
@@ -135,7 +88,7 @@ fn row(reader: &Reader, entry: &IndexedEntry, found: &SettlementRow<'_>) -> Row 
     let gain = line.credit.checked_sub(line.grid_alone);
     let mut row = vec![number(entry.index), reader.batch_time(), code(found.run)];
     row.extend(reader.interval(found.interval));
-    row.extend(reader.participant(found.participant));
+    row.extend(reader.participant(participant));
     row.extend([
         number(found.point.0),
         number(found.terms.building.0),
@@ -156,7 +109,7 @@ fn row(reader: &Reader, entry: &IndexedEntry, found: &SettlementRow<'_>) -> Row 
         money(line.credit),
         money(line.grid_alone),
         gain.and_then(money),
-        found.before.and_then(money),
+        found.before.and_then(|before| money(before.credit)),
         words(if found.terms.enrolled { "yes" } else { "no" }),
         unit_price(found.terms.ask_limit),
         found.terms.bid_limit.and_then(unit_price),
