@@ -111,13 +111,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
 }
 
 fn issued(interval: DeliveryInterval, point: PointId, quantity: WattHours) -> CertificateRow {
-    CertificateRow {
-        certificate: Some(CertificateId::direct(interval, point)),
-        interval: Some(interval),
-        point: Some(point),
-        quantity: Some(quantity),
-        ..CertificateRow::default()
-    }
+    named(&CertificateId::direct(interval, point), quantity)
 }
 
 fn delivered(

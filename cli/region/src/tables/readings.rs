@@ -2,12 +2,11 @@
 
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::export::IndexedEntry;
+use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::{MeterId, Role};
-use wattle_market::interval::DeliveryInterval;
-use wattle_market::units::WattHours;
 
 use super::{
-    Cell, Column, Reader, Row, Table, code, energy, integer, kwh, label, number, text, utc, words,
+    Column, Reader, Row, Table, code, energy, integer, kwh, label, number, text, utc, words,
 };
 
 const COLUMNS: [Column; 15] = [
@@ -34,14 +33,22 @@ pub(super) const TABLE: Table = Table {
     rows,
 };
 
-/// A register reading and its source.
-struct Register<'a> {
-    item: usize,
+/// The meter that an event's readings are of, who recorded them, and why.
+struct Origin<'a> {
     meter: Option<MeterId>,
-    interval: DeliveryInterval,
-    register: WattHours,
     by: &'static str,
+    /// Only corrections have one.
     reason: Option<&'a str>,
+}
+
+impl<'a> Origin<'a> {
+    fn correction(meter: MeterId, reason: &'a str) -> Origin<'a> {
+        Origin {
+            meter: Some(meter),
+            by: "registrar",
+            reason: Some(reason),
+        }
+    }
 }
 
 fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
@@ -55,100 +62,65 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
         (None, Some(Role::Meter(meter))) => (&body.action, Some(meter), "meter"),
         (None, _) => (&body.action, None, "meter"),
     };
-    match action {
-        Action::SubmitReadings(list) => {
-            let one = |(item, reading): (usize, &Reading)| {
-                let register = Register {
-                    item,
-                    meter,
-                    interval: reading.interval,
-                    register: reading.register,
-                    by,
-                    reason: None,
-                };
-                row(reader, entry, &register)
-            };
-            list.iter().enumerate().map(one).collect()
-        }
-        Action::CorrectReading {
+    let submitted = Origin {
+        meter,
+        by,
+        reason: None,
+    };
+
+    let (origin, readings): (_, Vec<Reading>) = match action {
+        Action::SubmitReadings(readings) => (submitted, readings.clone()),
+        Action::SubmitBillingReads(reads) => (submitted, reads.iter().map(reading_of).collect()),
+        &Action::CorrectReading {
             meter,
             interval,
             register,
-            reason,
+            ref reason,
         } => {
-            let register = Register {
-                item: 0,
-                meter: Some(*meter),
-                interval: *interval,
-                register: *register,
-                by: "registrar",
-                reason: Some(reason),
-            };
-            vec![row(reader, entry, &register)]
-        }
-        Action::SubmitBillingReads(reads) => {
-            let registers = reads.iter().enumerate().map(|(item, read)| Register {
-                item,
-                meter,
-                interval: read.interval,
-                register: read.register,
-                by,
-                reason: None,
-            });
-            registers
-                .map(|register| row(reader, entry, &register))
-                .collect()
+            let reading = Reading { interval, register };
+            (Origin::correction(meter, reason), vec![reading])
         }
         Action::ReviseReadings(revision) => {
-            let reads = revision
-                .reads
-                .iter()
-                .map(|read| (read.interval, read.register));
-            let all = revision
-                .registers
-                .iter()
-                .map(|item| (item.interval, item.register))
-                .chain(reads);
-            let registers = all.map(|(interval, register)| Register {
-                item: 0,
-                meter: Some(revision.meter),
-                interval,
-                register,
-                by: "registrar",
-                reason: Some(&revision.reason),
-            });
-            registers
-                .map(|register| row(reader, entry, &register))
-                .collect()
+            let mut readings = revision.registers.clone();
+            readings.extend(revision.reads.iter().map(reading_of));
+            (
+                Origin::correction(revision.meter, &revision.reason),
+                readings,
+            )
         }
-        _ => Vec::new(),
-    }
+        _ => return Vec::new(),
+    };
+
+    let rows = readings.iter().enumerate().map(|(index, reading)| {
+        // A correction is one item, however many readings it has.
+        let item = if origin.reason.is_some() { 0 } else { index };
+        let kind = origin.meter.and_then(|meter| reader.kinds.get(&meter));
+        let point = origin
+            .meter
+            .and_then(|meter| reader.point(meter, reading.interval));
+
+        let mut row = vec![number(entry.index), number(item), reader.batch_time()];
+        row.extend(reader.interval_by_end(reading.interval));
+        row.extend([
+            origin.meter.and_then(|meter| number(meter.0)),
+            kind.and_then(code),
+            point.and_then(|point| number(point.0)),
+        ]);
+        row.extend(reader.participant(point.and_then(|point| reader.of_point(point))));
+        row.extend([
+            energy(reading.register),
+            words(origin.by),
+            reader.outcome(item),
+            origin.reason.and_then(words),
+        ]);
+        row
+    });
+    rows.collect()
 }
 
-fn row(reader: &Reader, entry: &IndexedEntry, register: &Register<'_>) -> Row {
-    let kind = register.meter.and_then(|meter| reader.kinds.get(&meter));
-    let interval = register.interval;
-    let point = register
-        .meter
-        .and_then(|meter| reader.point(meter, interval));
-    let participant = point.and_then(|point| reader.of_point(point));
-    let mut row: Vec<Cell> = vec![
-        number(entry.index),
-        number(register.item),
-        reader.batch_time(),
-    ];
-    row.extend(reader.interval_by_end(interval));
-    row.extend([
-        register.meter.and_then(|meter| number(meter.0)),
-        kind.and_then(code),
-        point.and_then(|point| number(point.0)),
-    ]);
-    row.extend(reader.participant(participant));
-    row.extend([
-        energy(register.register),
-        words(register.by),
-        reader.outcome(register.item),
-        register.reason.and_then(words),
-    ]);
-    row
+fn reading_of(read: &BillingRead) -> Reading {
+    Reading {
+        interval: read.interval,
+        register: read.register,
+    }
 }
