@@ -30,10 +30,6 @@ pub struct ParquetWriter<W: Write + Send> {
     group: Vec<Row>,
 }
 
-fn failed(error: ParquetError) -> io::Error {
-    io::Error::other(error)
-}
-
 /// The schema of a column. Every column is nullable.
 fn field(column: &Column) -> Result<Arc<Type>, ParquetError> {
     let optional = |physical| {
@@ -71,11 +67,8 @@ fn field(column: &Column) -> Result<Arc<Type>, ParquetError> {
 impl<W: Write + Send> ParquetWriter<W> {
     /// Begins a file with the columns of a table.
     pub fn new(name: &str, columns: &[Column], file: W) -> io::Result<ParquetWriter<W>> {
-        let fields = columns.iter().map(field).collect::<Result<_, _>>();
-        let schema = Type::group_type_builder(name)
-            .with_fields(fields.map_err(failed)?)
-            .build()
-            .map_err(failed)?;
+        let fields = columns.iter().map(field).collect::<Result<_, _>>()?;
+        let schema = Type::group_type_builder(name).with_fields(fields).build()?;
         let properties = WriterProperties::builder()
             .set_compression(Compression::ZSTD(ZstdLevel::default()))
             .set_created_by(concat!("wattle ", env!("CARGO_PKG_VERSION")).to_owned())
@@ -83,7 +76,7 @@ impl<W: Write + Send> ParquetWriter<W> {
         let writer = SerializedFileWriter::new(file, Arc::new(schema), Arc::new(properties));
         Ok(ParquetWriter {
             columns: columns.to_vec(),
-            writer: writer.map_err(failed)?,
+            writer: writer?,
             group: Vec::new(),
         })
     }
@@ -102,7 +95,7 @@ impl<W: Write + Send> ParquetWriter<W> {
     /// Writes the remaining rows and the footer, and returns the output.
     pub fn finish(mut self) -> io::Result<W> {
         self.write_group()?;
-        self.writer.into_inner().map_err(failed)
+        Ok(self.writer.into_inner()?)
     }
 
     fn write_group(&mut self) -> io::Result<()> {
@@ -110,15 +103,15 @@ impl<W: Write + Send> ParquetWriter<W> {
         if rows.is_empty() {
             return Ok(());
         }
-        let mut group = self.writer.next_row_group().map_err(failed)?;
+        let mut group = self.writer.next_row_group()?;
         for (place, column) in self.columns.iter().enumerate() {
-            let next = group.next_column().map_err(failed)?;
+            let next = group.next_column()?;
             let mut writer = next.expect("a group has a writer for each column");
             let cells = rows.iter().map(|row| &row[place]);
             write_column(&mut writer, column, cells)?;
-            writer.close().map_err(failed)?;
+            writer.close()?;
         }
-        group.close().map_err(failed)?;
+        group.close()?;
         Ok(())
     }
 }
@@ -161,10 +154,10 @@ fn write_values<'a, T: DataType>(
         .flatten()
         .map(convert)
         .collect::<io::Result<Vec<_>>>()?;
-    let written = writer
+    writer
         .typed::<T>()
-        .write_batch(&values, Some(&present), None);
-    written.map_err(failed).map(drop)
+        .write_batch(&values, Some(&present), None)?;
+    Ok(())
 }
 
 fn number(value: &Value) -> i128 {
