@@ -18,7 +18,7 @@ use crate::collect::checks::{EXCESS, ParkExcess};
 use crate::manifest::Manifest;
 use crate::roster::Park;
 use crate::store::Store;
-use crate::survey::{concurrently, read_part};
+use crate::survey::{concurrently, read_json_part};
 
 /// Without a first month, a park is ranked by this many of its latest closed months.
 const USUAL_MONTHS: usize = 12;
@@ -55,11 +55,7 @@ impl RankedPark {
             .ok()
             .flatten()
             .unwrap_or_default();
-        let read = |part| {
-            let json: Vec<u8> = read_part(part, store)?;
-            serde_json::from_slice::<ParkExcess>(&json)
-                .map_err(|_| Error::Damaged(part.key.clone()))
-        };
+        let read = |part| read_json_part::<ParkExcess>(part, store);
         // The park's status reports a damaged part, which must not hide the other parks.
         let stored = match manifest.parts.get(EXCESS).map(read).transpose() {
             Err(Error::Damaged(_)) => None,

@@ -5,6 +5,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bincode::Decode;
+use serde::de::DeserializeOwned;
 use tr::tr;
 use wattle_defaults::province::Province;
 use wattle_formats::books::{Observed, ParkFigures};
@@ -246,6 +247,14 @@ fn mark_duplicates(parks: &mut [Park]) {
 
 pub(crate) fn read_part<T: Decode<()>>(part: &Object, store: &Store) -> Result<T, Error> {
     unpack(&part.read(store)?).map_err(|_| Error::Damaged(part.key.clone()))
+}
+
+pub(crate) fn read_json_part<T: DeserializeOwned>(
+    part: &Object,
+    store: &Store,
+) -> Result<T, Error> {
+    let json: Vec<u8> = read_part(part, store)?;
+    serde_json::from_slice(&json).map_err(|_| Error::Damaged(part.key.clone()))
 }
 
 /// Overlaps storage latency. Results keep the order of `items`, and an error stops further work.

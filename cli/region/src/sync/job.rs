@@ -4,7 +4,7 @@ use super::sources::Poll;
 use super::stored::StoredSegments;
 use super::summary::{ParkReport, Usage};
 use super::tiles::Tiles;
-use super::{Options, Tip};
+use super::{Head, Options, Tip};
 use crate::Error;
 use crate::manifest::Manifest;
 use crate::manifest::transaction::Transaction;
@@ -124,6 +124,11 @@ impl Job<'_> {
 
     pub(super) fn manifest(&self) -> &Manifest {
         &self.transaction.manifest
+    }
+
+    /// The last signed checkpoint that was fully verified.
+    pub(super) fn last_head(&self) -> Option<Head> {
+        Head::parse(self.manifest().head.as_ref()?)
     }
 
     /// The largest tree that was ever verified. A rebuild does not forget it.

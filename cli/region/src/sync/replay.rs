@@ -46,12 +46,7 @@ impl Job<'_> {
         if self.options.rebuild || is_outdated {
             self.transaction.manifest.rewind();
         }
-        let last = self
-            .manifest()
-            .head
-            .as_deref()
-            .and_then(Head::parse)
-            .map(|head| head.tip());
+        let last = self.last_head().map(|head| head.tip());
         let mut blocked = None;
         let mut reachable = u64::MAX;
         for head in self.signed_heads() {

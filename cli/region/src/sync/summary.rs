@@ -7,7 +7,7 @@ use crate::ranking::Ranking;
 use crate::roster::Park;
 use crate::status::{Condition, SourceReport, Status};
 use crate::store::Store;
-use crate::survey::{concurrently, read_part};
+use crate::survey::{concurrently, read_json_part};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -82,14 +82,19 @@ pub struct Summary {
 }
 
 impl ParkReport {
-    /// The result of a park's last sync.
-    pub fn stored(store: &Store, park: &Park) -> ParkReport {
+    /// The result of a park's last sync. With `is_detailed`, it has the reconciliation of the
+    /// park's latest closed month, which is private.
+    fn stored(store: &Store, park: &Park, is_detailed: bool) -> Result<ParkReport, Error> {
         let manifest = Manifest::load(store, &park.id).map_err(|error| error.to_string());
-        ParkReport::new(
-            park,
-            manifest.map(|it| it.unwrap_or_else(Manifest::unsynced)),
-            Usage::default(),
-        )
+        let manifest = manifest.map(|stored| stored.unwrap_or_else(Manifest::unsynced));
+        let parts = manifest.as_ref().ok().map(|manifest| &manifest.parts);
+        let latest = parts.and_then(|parts| parts.get(LATEST_MONTH)).cloned();
+
+        let mut report = ParkReport::new(park, manifest, Usage::default());
+        if is_detailed && let Some(part) = latest {
+            report.reconciliation = read_json_part(&part, store)?;
+        }
+        Ok(report)
     }
 
     pub(super) fn new(park: &Park, result: Result<Manifest, String>, usage: Usage) -> ParkReport {
@@ -118,23 +123,6 @@ impl ParkReport {
             error,
             reconciliation: None,
         }
-    }
-
-    /// Adds the reconciliation of the park's latest closed month, which is private.
-    ///
-    /// # Errors
-    /// If the store is inaccessible or damaged.
-    pub fn reconciled(mut self, store: &Store) -> Result<ParkReport, Error> {
-        let manifest = Manifest::load(store, &self.id)
-            .ok()
-            .flatten()
-            .unwrap_or_default();
-        if let Some(part) = manifest.parts.get(LATEST_MONTH) {
-            let json: Vec<u8> = read_part(part, store)?;
-            self.reconciliation =
-                serde_json::from_slice(&json).map_err(|_| Error::Damaged(part.key.clone()))?;
-        }
-        Ok(self)
     }
 
     /// Whether the regulator has to follow up or decide something.
@@ -202,10 +190,7 @@ impl Summary {
     /// # Errors
     /// If the store is inaccessible or damaged.
     pub fn stored(parks: &[Park], store: &Store, is_detailed: bool) -> Result<Summary, Error> {
-        let read = |_, park: &Park| match ParkReport::stored(store, park) {
-            report if is_detailed => report.reconciled(store),
-            report => Ok(report),
-        };
+        let read = |_, park: &Park| ParkReport::stored(store, park, is_detailed);
         Ok(Summary::new(concurrently(parks, read)?))
     }
 

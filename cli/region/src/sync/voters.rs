@@ -73,11 +73,7 @@ impl Job<'_> {
             .policies
             .iter()
             .filter_map(|text| Policy::parse(text).ok());
-        let last = manifest
-            .head
-            .as_deref()
-            .and_then(Head::parse)
-            .filter(|it| it.satisfies(&self.policy));
+        let last = self.last_head().filter(|last| last.satisfies(&self.policy));
         policies.any(|policy| head.satisfies(&policy))
             && last.is_none_or(|last| !self.tiles.contains(head.tip(), last.tip()))
     }
@@ -134,7 +130,7 @@ impl Job<'_> {
         ledger: &Ledger,
         history: &VoterHistory,
     ) -> Result<Succession, Obstacle> {
-        let last = self.manifest().head.as_deref().and_then(Head::parse);
+        let last = self.last_head();
         let signed = last.iter().chain([head]);
         let signed = signed.filter(|signed| signed.satisfies(&self.policy));
         let kept = signed.filter(|signed| self.tiles.contains(head.tip(), signed.tip()));
