@@ -30,16 +30,14 @@ impl SharedInputs<'_> {
                 && other
                     .before
                     .as_ref()
-                    .is_some_and(|before| own_energy_changed(before, &other.found.line))
+                    .is_some_and(|before| own_energy_changed(before, &other.line))
         });
         Ok(Some(Adjustment {
-            entry: adjusted.found.entry,
+            entry: adjusted.entry,
             before,
-            postings: adjusted.found.postings.clone(),
+            postings: adjusted.postings.clone(),
             meters: changes(initial, self.inputs.last.as_ref()),
-            others: others
-                .map(|(point, other)| (*point, other.found.entry))
-                .collect(),
+            others: others.map(|(point, other)| (*point, other.entry)).collect(),
         }))
     }
 

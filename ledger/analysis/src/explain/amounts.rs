@@ -5,7 +5,7 @@ use crate::explain::signed::PinnedTerms;
 use crate::explain::{
     Amount, ExplainError, Explanation, MarketUsed, MeterUsed, OrderOutcome, OrderUsed, TermsUsed,
 };
-use crate::intervals::{SettledInterval, SettledPoint};
+use crate::intervals::{SettledInterval, SettledPoint, sums};
 use wattle_formats::derived::Run;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_market::interval::DeliveryInterval;
@@ -515,11 +515,7 @@ pub(super) fn compare_sums(
     grid_alone: &[Amount],
     differences: &mut Vec<String>,
 ) {
-    let mut by_kind: Map<PostingKind, i128> = Map::new();
-    for amount in amounts {
-        *by_kind.entry(amount.kind).or_default() += i128::from(amount.amount.0);
-    }
-    by_kind.retain(|_, sum| *sum != 0);
+    let by_kind = sums(amounts.iter().map(|amount| (amount.kind, amount.amount)));
 
     let posted: Map<PostingKind, i128> = leaf
         .postings

@@ -7,7 +7,7 @@ mod orders;
 
 use crate::explain::signed::{PinnedTerms, SignedEntries};
 use crate::explain::{Auction, Continuous, Delivery, ExplainError, Issued, MeterUsed, OrderUsed};
-use crate::intervals::{AdjustedInterval, IntervalLeaves, SettledInterval, SettledIntervals};
+use crate::intervals::{SettledInterval, SettledIntervals};
 use crate::opening::{Opening, next_batch};
 use wattle_formats::derived::{BillingFact, Fact, Run, Standing};
 use wattle_formats::entry::Entry;
@@ -42,7 +42,7 @@ pub(super) struct ExplanationInputs {
     pub(super) settled: Option<SettledInterval>,
     /// The meter data of the final settlement, if it adjusted anything.
     pub(super) last: Option<MeterData>,
-    pub(super) adjusted: Option<AdjustedInterval>,
+    pub(super) adjusted: Option<SettledInterval>,
     /// The inputs of the interval's settlements in the replay.
     replayed: Vec<SettlementRun>,
     /// The entry and reason, if the latest settlement was put on hold.
@@ -229,10 +229,11 @@ impl ExplanationInputs {
             | Fact::IntervalAdjusted { interval, .. }
                 if *interval == self.interval =>
             {
-                match self.intervals.entry(leaf) {
-                    Some(IntervalLeaves::Settled(settled)) => self.settled = Some(settled),
-                    Some(IntervalLeaves::Adjusted(adjusted)) => self.adjusted = Some(adjusted),
-                    None => {}
+                let complete = self.intervals.entry(leaf);
+                match fact {
+                    Fact::IntervalSettled { .. } => self.settled = complete,
+                    Fact::IntervalAdjusted { .. } => self.adjusted = complete,
+                    _ => {}
                 }
             }
             Fact::SettlementHeld { interval, reason }

@@ -1,13 +1,11 @@
 //! An interval's recorded settlement, and how it differs from a recomputed one.
 
-use crate::intervals::{AdjustedInterval, AdjustedPoint};
 use std::collections::BTreeMap;
 use wattle_formats::books::Booking;
 use wattle_formats::derived::{BillingFact, Fact, Run};
 use wattle_formats::entry::Entry;
 use wattle_formats::export::IndexedEntry;
 use wattle_formats::registration::{MeterKind, ParticipantId};
-use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::SupplyDelivery;
 use wattle_market::settlement::{
@@ -29,21 +27,21 @@ pub struct SettledPoint {
     pub terms: PointTerms,
     /// The kinds of meters whose energy is estimated.
     pub substituted: Vec<MeterKind>,
+    /// In a final settlement, the previous line as recorded in the leaf, or `None` if initial
+    /// settlement was on hold.
+    pub before: Option<PointSettlement>,
     /// Quantities and sums.
     pub line: PointSettlement,
     /// Postings to the participant's account.
     pub postings: Vec<(PostingKind, Money)>,
 }
 
-/// The leaves of one interval's settlement.
+/// The leaves of one interval's settlement. Those of a final settlement have only the points and
+/// deliveries that changed, and their postings are the differences from the initial one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SettledInterval {
     /// Index of the park's leaf.
     pub entry: u64,
-    /// Index of the interval's first leaf.
-    pub first_entry: u64,
-    /// The delivery interval.
-    pub interval: DeliveryInterval,
     /// The park's pinned prices.
     pub terms: ParkTerms,
     /// The pool's price.
@@ -58,27 +56,17 @@ pub struct SettledInterval {
     pub supplied: BTreeMap<PointId, Vec<SupplyDelivery>>,
 }
 
-/// The leaves of one run of an interval.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum IntervalLeaves {
-    /// The initial settlement.
-    Settled(SettledInterval),
-    /// The final settlement, if it changed anything.
-    Adjusted(AdjustedInterval),
-}
-
-/// Gathers leaves until an interval is complete: its points, then the park.
+/// Gathers the leaves of one interval until a settlement is complete: its points, then the park.
 #[derive(Debug, Default)]
 pub(crate) struct SettledIntervals {
     points: BTreeMap<PointId, SettledPoint>,
-    adjusted: BTreeMap<PointId, AdjustedPoint>,
+    adjusted: BTreeMap<PointId, SettledPoint>,
     supplied: BTreeMap<PointId, Vec<SupplyDelivery>>,
-    of: DeliveryInterval,
 }
 
 impl SettledIntervals {
     /// Processes the next entry, and returns the settlement that it completes, if any.
-    pub(crate) fn entry(&mut self, entry: &IndexedEntry) -> Option<IntervalLeaves> {
+    pub(crate) fn entry(&mut self, entry: &IndexedEntry) -> Option<SettledInterval> {
         let Entry::Derived {
             participant, fact, ..
         } = &entry.entry
@@ -93,73 +81,38 @@ impl SettledIntervals {
                 self.supplied.insert(*point, deliveries.clone());
                 None
             }
-            Fact::PointSettled { interval, .. } | Fact::PointAdjusted { interval, .. } => {
-                if self.of != *interval {
-                    self.points.clear();
-                    self.adjusted.clear();
-                    self.of = *interval;
-                }
+            Fact::IntervalSettled {
+                terms,
+                pool_price,
+                pool_volume,
+                postings,
+                ..
+            }
+            | Fact::IntervalAdjusted {
+                terms,
+                pool_price,
+                pool_volume,
+                postings,
+                ..
+            } => {
+                let points = match fact {
+                    Fact::IntervalAdjusted { .. } => &mut self.adjusted,
+                    _ => &mut self.points,
+                };
+                Some(SettledInterval {
+                    entry: entry.index,
+                    terms: *terms,
+                    pool_price: *pool_price,
+                    pool_volume: *pool_volume,
+                    postings: postings.clone(),
+                    points: std::mem::take(points),
+                    supplied: std::mem::take(&mut self.supplied),
+                })
+            }
+            _ => {
                 self.point(entry.index, *participant, fact);
                 None
             }
-            Fact::IntervalSettled {
-                interval,
-                terms,
-                pool_price,
-                pool_volume,
-                postings,
-                ..
-            } => {
-                let points = std::mem::take(&mut self.points);
-                let points = self.filter_by_interval(*interval, points);
-                let first = points.values().map(|point| point.entry).min();
-                Some(IntervalLeaves::Settled(SettledInterval {
-                    entry: entry.index,
-                    first_entry: first
-                        .unwrap_or(entry.index)
-                        .saturating_sub(self.supplied.len() as u64),
-                    supplied: std::mem::take(&mut self.supplied),
-                    interval: *interval,
-                    terms: *terms,
-                    pool_price: *pool_price,
-                    pool_volume: *pool_volume,
-                    postings: postings.clone(),
-                    points,
-                }))
-            }
-            Fact::IntervalAdjusted {
-                interval,
-                terms,
-                pool_price,
-                pool_volume,
-                postings,
-                ..
-            } => {
-                let points = std::mem::take(&mut self.adjusted);
-                Some(IntervalLeaves::Adjusted(AdjustedInterval {
-                    entry: entry.index,
-                    interval: *interval,
-                    terms: *terms,
-                    pool_price: *pool_price,
-                    pool_volume: *pool_volume,
-                    postings: postings.clone(),
-                    points: self.filter_by_interval(*interval, points),
-                    supplied: std::mem::take(&mut self.supplied),
-                }))
-            }
-            _ => None,
-        }
-    }
-
-    fn filter_by_interval<T>(
-        &self,
-        interval: DeliveryInterval,
-        points: BTreeMap<PointId, T>,
-    ) -> BTreeMap<PointId, T> {
-        if self.of == interval {
-            points
-        } else {
-            BTreeMap::new()
         }
     }
 
@@ -173,22 +126,17 @@ impl SettledIntervals {
             run: run.run,
             terms: *run.terms,
             substituted: run.substituted.to_vec(),
+            before: run.before.copied(),
             line: *run.line,
             postings: run.postings.to_vec(),
         };
         if run.is_adjustment {
-            let adjusted = AdjustedPoint {
-                before: run.before.copied(),
-                found: settled,
-            };
-            self.adjusted.insert(run.point, adjusted);
+            self.adjusted.insert(run.point, settled);
         } else {
             self.points.insert(run.point, settled);
         }
     }
 }
-
-impl SettledPoint {}
 
 impl SettledInterval {
     /// Describes each difference between these leaves and a recomputed settlement.
@@ -220,7 +168,7 @@ impl SettledInterval {
                 ));
             }
             let recomputed = of_points.remove(point).unwrap_or_default();
-            if sums(&leaf.postings) != sums(&recomputed) {
+            if sums(leaf.postings.iter().copied()) != sums(recomputed) {
                 let entry = leaf.entry;
                 found.push(format!("entry {entry} has different postings for {point}"));
             }
@@ -271,13 +219,11 @@ fn first_difference(leaf: &PointSettlement, settled: &PointSettlement) -> String
     }
 }
 
-/// Sums postings by kind, omitting zero sums.
-pub(super) fn sums<'a>(
-    postings: impl IntoIterator<Item = &'a (PostingKind, Money)>,
-) -> Map<PostingKind, i128> {
-    let mut sums: Map<PostingKind, i128> = Map::new();
-    for (kind, amount) in postings {
-        *sums.entry(*kind).or_default() += i128::from(amount.0);
+/// Sums amounts by key, omitting zero sums.
+pub(crate) fn sums<K: Ord>(amounts: impl IntoIterator<Item = (K, Money)>) -> Map<K, i128> {
+    let mut sums: Map<K, i128> = Map::new();
+    for (key, amount) in amounts {
+        *sums.entry(key).or_default() += i128::from(amount.0);
     }
     sums.retain(|_, sum| *sum != 0);
     sums
@@ -287,10 +233,6 @@ pub(super) fn sums<'a>(
 pub(super) fn park_sums<'a>(
     postings: impl IntoIterator<Item = &'a (Account, PostingKind, Money)>,
 ) -> Map<(PostingKind, Account), i128> {
-    let mut sums: Map<(PostingKind, Account), i128> = Map::new();
-    for (account, kind, amount) in postings {
-        *sums.entry((*kind, *account)).or_default() += i128::from(amount.0);
-    }
-    sums.retain(|_, sum| *sum != 0);
-    sums
+    let postings = postings.into_iter();
+    sums(postings.map(|&(account, kind, amount)| ((kind, account), amount)))
 }
