@@ -114,7 +114,7 @@ struct Reader {
     settings: BTreeMap<DeliveryInterval, TraceTerms>,
     capacity: BTreeMap<DeliveryInterval, Option<CapacityPrices>>,
     final_until: Option<DeliveryInterval>,
-    declared: BTreeMap<(u16, Option<ParticipantId>, YearlyInput), (i64, String)>,
+    declared: BTreeMap<(u16, Option<ParticipantId>, YearlyInput), Declared>,
 }
 
 impl Reader {
@@ -163,8 +163,14 @@ impl Reader {
                                 Some(Role::Tenant(participant)) => Some(participant),
                                 _ => None,
                             };
-                            let said = (*quantity, source.clone());
-                            self.declared.insert((*year, whose, *input), said);
+                            let declared = Declared {
+                                year: *year,
+                                participant: whose,
+                                input: *input,
+                                quantity: *quantity,
+                                source: source.clone(),
+                            };
+                            self.declared.insert((*year, whose, *input), declared);
                         }
                         _ => {}
                     }
@@ -201,7 +207,7 @@ impl GreenTrace {
         source: &dyn Source,
         period: (DeliveryInterval, DeliveryInterval),
     ) -> Result<GreenTrace, EntriesError> {
-        let trace = GreenTrace::read_with(source, period, &OpeningStocks::new())?;
+        let trace = GreenTrace::of(&Opening::read(source)?, period, &OpeningStocks::new())?;
         if trace.lacks_opening_stocks {
             Err(EntriesError::Cut)
         } else {
@@ -209,21 +215,9 @@ impl GreenTrace {
         }
     }
 
-    /// Like [`GreenTrace::read`], with the battery stocks from earlier traces of the same log.
-    /// Check [`GreenTrace::lacks_opening_stocks`] before using the result. A cut yields no yearly
-    /// declarations, because some may precede it.
-    ///
-    /// # Errors
-    /// If the export cannot be read, or starts after `from`.
-    pub(crate) fn read_with(
-        source: &dyn Source,
-        period: (DeliveryInterval, DeliveryInterval),
-        known: &OpeningStocks,
-    ) -> Result<GreenTrace, EntriesError> {
-        GreenTrace::of(&Opening::read(source)?, period, known)
-    }
-
-    /// Like `read_with`, for an open export, including any draft.
+    /// Like [`GreenTrace::read`], for an open export, including any draft, and with the battery
+    /// stocks from earlier traces of the same log. Check [`GreenTrace::lacks_opening_stocks`]
+    /// before using the result. A cut yields no yearly declarations, because some may precede it.
     ///
     /// # Errors
     /// If the export cannot be read, or starts after `from`.
@@ -391,19 +385,9 @@ impl GreenTrace {
         found.names = reader.holders.names();
         found.settings = settings;
 
-        let declared = reader.declared.into_iter();
-        let declared = declared.map(
-            |((year, participant, input), (quantity, source))| Declared {
-                year,
-                participant,
-                input,
-                quantity,
-                source,
-            },
-        );
         found.lacks_declarations = opening.ledger.size() > 1;
         if !found.lacks_declarations {
-            found.declared = declared.collect();
+            found.declared = reader.declared.into_values().collect();
         }
 
         Ok(found)

@@ -2,7 +2,6 @@
 
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
-use wattle_formats::genesis::Genesis;
 use wattle_formats::registration::RuleSet;
 use wattle_market::interval::DeliveryInterval;
 
@@ -24,36 +23,23 @@ impl RulesInForce {
         }
     }
 
-    /// Processes the next entry of the log.
+    /// Processes the next entry after the opening state.
     pub(crate) fn gather(&mut self, entry: &Entry) {
-        match entry {
-            Entry::Genesis(signed) => {
-                if let Ok(genesis) = Genesis::parse(signed) {
-                    let body = genesis.body();
-                    for rules in genesis.rules() {
-                        self.activate(*rules, body.first_interval);
-                    }
-                }
+        if let Entry::Event { signed, outcome } = entry
+            && outcome == &[0]
+            && let Ok(event) = SignedEvent::parse(signed)
+        {
+            for action in event.body().action.accepted(outcome) {
+                self.accept(&action);
             }
-            Entry::Event { signed, outcome } if outcome == &[0] => {
-                if let Ok(event) = SignedEvent::parse(signed) {
-                    for action in event.body().action.accepted(outcome) {
-                        self.accept(&action);
-                    }
-                }
-            }
-            _ => {}
         }
     }
 
     /// Processes the next accepted action.
     pub(crate) fn accept(&mut self, action: &Action) {
-        if let Action::ActivateRules { rules, from } = action {
-            self.activate(*rules, *from);
-        }
-    }
-
-    fn activate(&mut self, rules: RuleSet, from: DeliveryInterval) {
+        let &Action::ActivateRules { rules, from } = action else {
+            return;
+        };
         match rules {
             RuleSet::FinalRuns => self.finals_from = Some(from),
             RuleSet::Fairness => self.fair_from = Some(from),

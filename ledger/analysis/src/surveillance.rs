@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use thiserror::Error;
 use watch::Watch;
 use wattle_formats::event::OrderId;
-use wattle_formats::export::{Entries, EntriesError, Progress, Source};
+use wattle_formats::export::{EntriesError, Progress, Source};
 use wattle_formats::registration::{AffiliateGroupId, ParticipantId};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::{Price, WattHours};
@@ -215,9 +215,6 @@ pub enum SurveillanceError {
     /// The export cannot be read.
     #[error(transparent)]
     Entries(#[from] EntriesError),
-    /// The genesis does not decode.
-    #[error("entry 0 is not a valid genesis record; export the ledger again")]
-    Genesis,
     /// An entry is malformed.
     #[error("entry {0} is malformed; verify the export")]
     Malformed(u64),
@@ -236,7 +233,7 @@ pub fn surveillance(
     if period.from.unwrap_or_default() < opening.complete_from().orders {
         return Err(EntriesError::Cut.into());
     }
-    let of = Entries::open_partial(source)?.checkpoint().size();
+    let of = opening.checkpoint()?.size();
     let mut watch = Watch::new(&opening, period);
     for entry in opening.entries()? {
         let entry = entry?;
