@@ -44,6 +44,7 @@ pub(super) struct Leg {
 }
 
 /// The state of the pass. An interval's data is dropped a day after its gate closure.
+#[derive(Default)]
 pub(super) struct Watch {
     pub(super) report: Surveillance,
     pub(super) period: Period,
@@ -80,21 +81,11 @@ impl Watch {
         Watch {
             report,
             period,
-            now: Timestamp(0),
-            summed_at: Timestamp(0),
             holders: opening.holders(),
-            orders: Map::new(),
             groups: groups.map(|(id, members)| (*id, members.clone())).collect(),
             rules: RulesInForce::active_in(state),
             bounds: state.trading.bounds.schedule().collect(),
-            gates: Map::new(),
-            legs: Map::new(),
-            grid: Map::new(),
-            traded_at: Map::new(),
-            maker: None,
-            pairs: Map::new(),
-            sellers: Map::new(),
-            unbacked: Pairs::default(),
+            ..Watch::default()
         }
     }
 
@@ -213,28 +204,15 @@ impl Watch {
                 ..
             } => {
                 self.record_fill(order, *filled);
-                if let Some(participant) = participant {
-                    self.leg(participant, item, *filled);
-                }
+                self.leg(participant, item.interval, item.side, *filled);
             }
             Fact::BundleClosed {
-                point,
                 legs,
                 state: BundleState::Accepted,
                 ..
             } => {
-                let Some(participant) = participant else {
-                    return;
-                };
                 for leg in legs {
-                    let item = OrderItem {
-                        point: *point,
-                        interval: leg.interval,
-                        side: leg.side,
-                        quantity: leg.quantity,
-                        limit: Price::ZERO,
-                    };
-                    self.leg(participant, &item, leg.quantity);
+                    self.leg(participant, leg.interval, leg.side, leg.quantity);
                 }
             }
             Fact::RemainderCancelled { order, .. } => self.remainder_gone(order),
@@ -276,7 +254,7 @@ impl Watch {
             gate.orders.insert(*order, at_gate);
         }
         self.record_fill(order, filled);
-        self.leg(participant, item, filled);
+        self.leg(Some(participant), item.interval, item.side, filled);
     }
 
     /// The draw that breaks ties between equal orders. Affiliates share the draw of their group's
@@ -291,16 +269,25 @@ impl Watch {
         lot(interval, *first.unwrap_or(&participant))
     }
 
-    fn leg(&mut self, participant: ParticipantId, item: &OrderItem, filled: WattHours) {
-        if filled > WattHours::ZERO && self.period.contains(item.interval) {
+    fn leg(
+        &mut self,
+        participant: Option<ParticipantId>,
+        interval: DeliveryInterval,
+        side: Side,
+        quantity: WattHours,
+    ) {
+        if let Some(participant) = participant
+            && quantity > WattHours::ZERO
+            && self.period.contains(interval)
+        {
             let leg = Leg {
                 participant,
-                side: item.side,
-                quantity: filled,
+                side,
+                quantity,
             };
-            self.legs.entry(item.interval).or_default().push(leg);
+            self.legs.entry(interval).or_default().push(leg);
             let row = self.report.conduct.entry(participant).or_default();
-            row.traded_wh += i128::from(filled.0);
+            row.traded_wh += i128::from(quantity.0);
         }
     }
 
@@ -316,7 +303,7 @@ impl Watch {
             return;
         };
         self.record_fill(order, filled);
-        self.leg(participant, item, filled);
+        self.leg(Some(participant), item.interval, item.side, filled);
         let leg = Leg {
             participant,
             side: item.side,
@@ -384,7 +371,16 @@ impl Watch {
         let pairs = self.pairs.remove(&interval);
         for (group, members) in &self.groups {
             let is_of = |leg: &&Leg| members.contains(&leg.participant);
-            let mut row = empty_self_dealing(interval, *group, pairs.is_some());
+            let mut row = SelfDealing {
+                interval,
+                group: *group,
+                sold: WattHours::ZERO,
+                bought: WattHours::ZERO,
+                between: WattHours::ZERO,
+                sellers: BTreeSet::new(),
+                buyers: BTreeSet::new(),
+                is_continuous: pairs.is_some(),
+            };
             if let Some(pairs) = &pairs {
                 let between = pairs
                     .iter()
@@ -404,7 +400,7 @@ impl Watch {
 
     fn auction(&mut self, gate: &Gate) {
         let bounds = self.bounds.range(..=gate.interval).next_back();
-        let (floor, cap) = bounds.map_or((Price::ZERO, PRICE_MAX_PRICE), |(_, row)| *row);
+        let (floor, cap) = bounds.map_or((Price::ZERO, Price(PRICE_MAX)), |(_, row)| *row);
         self.report.auctions += 1;
         match gate.influences(|item| (floor..=cap).contains(&item.limit)) {
             Ok(influences) => self.report.influences.extend(influences),
@@ -416,12 +412,7 @@ impl Watch {
         let mut again: Map<_, (u64, WattHours)> = Map::new();
         for order in orders {
             let item = &order.item;
-            let key = (
-                item.interval,
-                order.participant,
-                item.point,
-                item.side as u8,
-            );
+            let key = (item.interval, order.participant, item.point, item.side);
             let row = again.entry(key).or_default();
             row.1.0 = row.1.0.saturating_add(order.traded.0);
 
@@ -440,13 +431,11 @@ impl Watch {
 
         for ((interval, participant, point, side), (withdrawn, traded)) in again {
             if withdrawn >= REPEATED_MIN {
-                let sides = [Side::Buy, Side::Sell];
-                let side = sides.into_iter().find(|known| *known as u8 == side);
                 self.report.repeated.push(RepeatedWithdrawals {
                     participant,
                     interval,
                     point,
-                    side: side.expect("a side was counted by its number"),
+                    side,
                     withdrawn,
                     traded,
                 });
@@ -470,26 +459,6 @@ impl Watch {
             day.finish();
         }
         self.report
-    }
-}
-
-/// The highest limit that there can be.
-const PRICE_MAX_PRICE: Price = Price(PRICE_MAX);
-
-fn empty_self_dealing(
-    interval: DeliveryInterval,
-    group: AffiliateGroupId,
-    is_continuous: bool,
-) -> SelfDealing {
-    SelfDealing {
-        interval,
-        group,
-        sold: WattHours::ZERO,
-        bought: WattHours::ZERO,
-        between: WattHours::ZERO,
-        sellers: BTreeSet::new(),
-        buyers: BTreeSet::new(),
-        is_continuous,
     }
 }
 
