@@ -8,7 +8,6 @@ use crate::explain::{
 use crate::intervals::{SettledInterval, SettledPoint, sums};
 use wattle_formats::derived::Run;
 use wattle_formats::log::checkpoint::Checkpoint;
-use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::SupplyDelivery;
@@ -34,7 +33,7 @@ pub(super) fn explanation(
         let leaf = settled.points.get(&of).cloned()?;
         Some((settled, earlier, leaf))
     });
-    let (settled, earlier, leaf) = found.ok_or_else(|| not_settled(&inputs, point.from))?;
+    let (settled, earlier, leaf) = found.ok_or_else(|| inputs.unsettled_error(point.from))?;
     let terms = terms_used(&inputs, &settled, &leaf, &mut differences)?;
     let orders: Vec<OrderUsed> = inputs.orders.values().cloned().collect();
     let (position, forward) = forward(&orders).ok_or(ExplainError::OutOfRange(of))?;
@@ -56,7 +55,7 @@ pub(super) fn explanation(
     let name = registry.participants().get(&participant);
     let name = name.map(|known| known.name.clone()).unwrap_or_default();
     let standing = inputs.state().standing(interval);
-    let genesis = inputs.ledger().genesis().body();
+    let genesis = inputs.ledger.genesis().body();
     Ok(Explanation {
         origin: checkpoint.origin().to_owned(),
         size: checkpoint.size(),
@@ -108,17 +107,6 @@ fn runs(
             settled.map(|settled| (settled, None))
         }
     }
-}
-
-fn not_settled(inputs: &ExplanationInputs, from: DeliveryInterval) -> ExplainError {
-    let point = inputs.of;
-    let interval = inputs.interval;
-    let held = inputs.on_hold_error();
-    held.unwrap_or(ExplainError::NotSettled {
-        point,
-        interval,
-        from,
-    })
 }
 
 /// The inputs that the initial and final settlements share.

@@ -29,7 +29,8 @@ pub(super) type MeterData = (MeteredEnergy, Vec<MeterUsed>);
 pub(super) struct ExplanationInputs {
     pub(super) of: PointId,
     pub(super) interval: DeliveryInterval,
-    ledger: Ledger,
+    /// The ledger as far as it was replayed.
+    pub(super) ledger: Ledger,
     pub(super) signed: SignedEntries,
     /// What the gate pinned, or would pin if it closed now.
     pub(super) pinned: Option<PinnedTerms>,
@@ -128,11 +129,6 @@ impl ExplanationInputs {
         Ok(inputs)
     }
 
-    /// The ledger as far as it was replayed.
-    pub(super) fn ledger(&self) -> &Ledger {
-        &self.ledger
-    }
-
     /// The state after the last replayed batch.
     pub(super) fn state(&self) -> &State {
         self.ledger.state()
@@ -146,14 +142,22 @@ impl ExplanationInputs {
         self.replayed.iter().find(|it| it.run == run)
     }
 
-    /// The error to report if the interval is on hold.
-    pub(super) fn on_hold_error(&self) -> Option<ExplainError> {
-        let (entry, reason) = self.held.clone()?;
-        Some(ExplainError::Held {
-            interval: self.interval,
-            entry,
-            reason,
-        })
+    /// The error to report if the point, whose first interval is `from`, has no settlement.
+    pub(super) fn unsettled_error(&self, from: DeliveryInterval) -> ExplainError {
+        let point = self.of;
+        let interval = self.interval;
+        match self.held.clone() {
+            Some((entry, reason)) => ExplainError::Held {
+                interval,
+                entry,
+                reason,
+            },
+            None => ExplainError::NotSettled {
+                point,
+                interval,
+                from,
+            },
+        }
     }
 
     /// Whether later entries can no longer affect the explanation.

@@ -38,6 +38,7 @@ pub(super) struct MarketEntries {
 }
 
 /// Entries of accepted events that matter for one point and interval.
+#[derive(Default)]
 pub(super) struct SignedEntries {
     of: PointId,
     interval: DeliveryInterval,
@@ -69,15 +70,9 @@ impl SignedEntries {
                 .iter()
                 .map(|(id, _)| (*id, opening))
                 .collect(),
-            registers: Map::new(),
-            restarts: Map::new(),
-            tariffs: Map::new(),
-            terms: Map::new(),
-            spot_terms: Map::new(),
-            spot_estimate: None,
-            spot_price: None,
             instruction: registry.instructions().contains(&of).then_some(opening),
             schedule: Some(opening),
+            ..SignedEntries::default()
         }
     }
 

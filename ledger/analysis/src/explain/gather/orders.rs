@@ -6,7 +6,6 @@ use wattle_formats::derived::{BundleState, Fact};
 use wattle_formats::event::{Action, EventBody, OrderId, OrderItem};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::Role;
-use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 
 impl ExplanationInputs {
@@ -133,6 +132,13 @@ impl ExplanationInputs {
 
     /// Records a fact if it concerns the interval's trading.
     pub(super) fn gate_fact(&mut self, entry: u64, fact: &Fact) -> Result<(), ExplainError> {
+        let fill = |filled, price, role| FillUsed {
+            entry,
+            filled,
+            price,
+            role,
+        };
+
         match fact {
             Fact::IntervalCleared {
                 interval,
@@ -186,29 +192,13 @@ impl ExplanationInputs {
                 filled,
                 price,
                 role,
-            } => {
-                let fill = FillUsed {
-                    entry,
-                    filled: *filled,
-                    price: *price,
-                    role: Some(*role),
-                };
-                self.record_fill(order, fill, item.quantity);
-            }
+            } => self.record_fill(order, fill(*filled, *price, Some(*role)), item.quantity),
             Fact::JointFilled {
                 order,
                 item,
                 filled,
                 price,
-            } => {
-                let fill = FillUsed {
-                    entry,
-                    filled: *filled,
-                    price: *price,
-                    role: None,
-                };
-                self.record_fill(order, fill, item.quantity);
-            }
+            } => self.record_fill(order, fill(*filled, *price, None), item.quantity),
             Fact::BundleClosed {
                 bundle,
                 legs,
@@ -220,13 +210,7 @@ impl ExplanationInputs {
                 let leg = legs.find(|(leg, _)| leg.interval == self.interval);
                 match (state, leg) {
                     (BundleState::Accepted, Some((leg, price))) => {
-                        let fill = FillUsed {
-                            entry,
-                            filled: leg.quantity,
-                            price: *price,
-                            role: None,
-                        };
-                        self.record_fill(bundle, fill, leg.quantity);
+                        self.record_fill(bundle, fill(leg.quantity, *price, None), leg.quantity);
                     }
                     _ => {
                         if let Some(known) = self.orders.get_mut(bundle) {
@@ -254,7 +238,7 @@ impl ExplanationInputs {
                 item,
                 filled,
                 price,
-            } if is_of(item, self.of) && item.interval == self.interval => {
+            } if item.point == self.of && item.interval == self.interval => {
                 let known = self.orders.get_mut(order);
                 let known = known.ok_or(ExplainError::Malformed(entry))?;
                 known.fate = OrderOutcome::Closed {
@@ -268,9 +252,7 @@ impl ExplanationInputs {
 
         Ok(())
     }
-}
 
-impl ExplanationInputs {
     /// Records a fill before gate closure, for an order or block leg with `open` Wh remaining.
     fn record_fill(&mut self, order: &OrderId, fill: FillUsed, open: WattHours) {
         if let Some(known) = self.orders.get_mut(order) {
@@ -283,8 +265,4 @@ impl ExplanationInputs {
             }
         }
     }
-}
-
-fn is_of(item: &OrderItem, point: PointId) -> bool {
-    item.point == point
 }
