@@ -4,6 +4,7 @@
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
+use crate::controller::History;
 use crate::limits::HORIZON;
 use crate::peak;
 use crate::prices::{Prices, Rate, yuan};
@@ -130,18 +131,12 @@ pub(crate) struct Timer {
 
 impl Timer {
     /// The settings that the four weeks before `now` suggest.
-    pub(crate) fn fit(
-        site: &Site,
-        load: &Series,
-        sun: Option<&Series>,
-        prices: &Prices,
-        now: DeliveryInterval,
-    ) -> Timer {
+    pub(crate) fn fit(site: &Site, history: &History<'_>, now: DeliveryInterval) -> Timer {
         Timer {
-            clock: Clock::best(site, load, sun, prices, now),
+            clock: Clock::best(site, history.load, history.sun, history.prices, now),
             limit: site
                 .demand_charge
-                .map(|_| peak::attainable(site, load, sun, now)),
+                .map(|_| peak::attainable(site, history, now)),
         }
     }
 

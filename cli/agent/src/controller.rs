@@ -36,9 +36,14 @@ pub struct History<'a> {
 }
 
 impl History<'_> {
+    /// An interval's load less its generation, in Wh. It is NaN if either was not measured.
+    pub(crate) fn net(&self, at: DeliveryInterval) -> f64 {
+        self.load.value(at) - self.sun.map_or(0.0, |sun| sun.value(at))
+    }
+
     /// An interval's net load and prices, if it has both.
     pub(crate) fn measured_interval(&self, at: DeliveryInterval) -> Option<MeasuredInterval> {
-        let net = self.load.value(at) - self.sun.map_or(0.0, |sun| sun.value(at));
+        let net = self.net(at);
         Some(MeasuredInterval {
             rate: self.prices.at(at).filter(|_| net.is_finite())?,
             net,
@@ -159,13 +164,7 @@ impl<'a> Controller<'a> {
         let fitted = self.last_fit_time(now);
         let timer = match self.timer {
             Some((at, timer)) if at == fitted => timer,
-            _ => Timer::fit(
-                self.site,
-                self.history.load,
-                self.history.sun,
-                self.history.prices,
-                fitted,
-            ),
+            _ => Timer::fit(self.site, &self.history, fitted),
         };
         self.timer = Some((fitted, timer));
         timer

@@ -1,9 +1,12 @@
 //! The month's peak demand, on which the demand charge is based.
 
+use std::ops::Range;
+
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
-use crate::series::{Series, watt_hours};
+use crate::controller::History;
+use crate::series::watt_hours;
 use crate::site::{Battery, Site};
 
 /// The lookback period: four weeks.
@@ -14,16 +17,8 @@ const HALVINGS: usize = 20;
 /// The lowest peak that the battery could have held in the four weeks before `now`, had it done
 /// nothing else. The timer uses it as its import limit.
 #[must_use]
-pub(crate) fn attainable(
-    site: &Site,
-    load: &Series,
-    sun: Option<&Series>,
-    now: DeliveryInterval,
-) -> WattHours {
-    let net = |back: u64| {
-        let interval = now.minus(back);
-        load.value(interval) - sun.map_or(0.0, |sun| sun.value(interval))
-    };
+pub(crate) fn attainable(site: &Site, history: &History<'_>, now: DeliveryInterval) -> WattHours {
+    let net = |back: u64| history.net(now.minus(back));
     let nets: Vec<f64> = (1..=QUARTERS)
         .rev()
         .map(net)
@@ -58,15 +53,21 @@ pub(crate) fn lowest(battery: &Battery, nets: &[f64], initial: f64, floor: f64) 
     if holds(floor) {
         return floor;
     }
-    let mut low = floor;
-    let mut high = nets.iter().copied().fold(0.0, f64::max);
-    for _ in 0..HALVINGS {
-        let middle = (low + high) / 2.0;
-        if holds(middle) {
-            high = middle;
-        } else {
-            low = middle;
+    let highest = nets.iter().copied().fold(0.0, f64::max);
+    bisect(floor..highest, HALVINGS, holds).end
+}
+
+/// Narrows a range of levels to the point from which `is_above` holds.
+pub(crate) fn bisect(
+    mut range: Range<f64>,
+    steps: usize,
+    is_above: impl Fn(f64) -> bool,
+) -> Range<f64> {
+    for _ in 0..steps {
+        match range.start.midpoint(range.end) {
+            middle if is_above(middle) => range.end = middle,
+            middle => range.start = middle,
         }
     }
-    high
+    range
 }

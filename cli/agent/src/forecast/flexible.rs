@@ -1,6 +1,7 @@
 //! Removes a flexible load from a forecast that already contains it.
 
 use super::Forecast;
+use crate::peak::bisect;
 use crate::plan::FlexibleLoad;
 
 impl Forecast {
@@ -44,15 +45,7 @@ fn shares(values: &[f64], load: &FlexibleLoad) -> Vec<f64> {
             .iter()
             .map(move |value| (value - level).clamp(0.0, most))
     };
-    let mut low = 0.0;
-    let mut high = values.iter().copied().fold(0.0, f64::max);
-    for _ in 0..40 {
-        let middle = (low + high) / 2.0;
-        if above(middle).sum::<f64>() >= load.energy.0 as f64 {
-            low = middle;
-        } else {
-            high = middle;
-        }
-    }
-    above(low).collect()
+    let highest = values.iter().copied().fold(0.0, f64::max);
+    let is_too_high = |level| above(level).sum::<f64>() < load.energy.0 as f64;
+    above(bisect(0.0..highest, 40, is_too_high).start).collect()
 }

@@ -1,6 +1,7 @@
 //! Keeps the battery full until a given time, so that all of it is there if the grid fails.
 
 use super::Situation;
+use crate::peak::bisect;
 use crate::site::Site;
 
 /// Under a demand charge, filling is spread over six hours, so that it raises the peak little.
@@ -47,13 +48,6 @@ pub(super) fn import_limit(site: &Site, situation: &Situation) -> f64 {
     if quarters == 0 || charged(peak) >= missing {
         return peak;
     }
-    let mut low = peak;
-    let mut high = peak + battery.power();
-    for _ in 0..SEARCH_STEPS {
-        match low.midpoint(high) {
-            middle if charged(middle) >= missing => high = middle,
-            middle => low = middle,
-        }
-    }
-    high
+    let is_enough = |limit| charged(limit) >= missing;
+    bisect(peak..peak + battery.power(), SEARCH_STEPS, is_enough).end
 }
