@@ -3,6 +3,7 @@
 use std::io::{self, Write};
 
 use serde::{Deserialize, Serialize};
+use strum::VariantArray;
 use tr::tr;
 use wattle_formats::bill::LineKind;
 use wattle_formats::registration::ParticipantId;
@@ -48,7 +49,7 @@ pub struct ComparedFigures {
 }
 
 /// A figure other than the total, in the order in which one explains the next.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, VariantArray)]
 #[serde(rename_all = "snake_case")]
 enum Part {
     Energy,
@@ -59,14 +60,6 @@ enum Part {
 }
 
 impl Part {
-    const ALL: [Part; 5] = [
-        Part::Energy,
-        Part::EnergyCharge,
-        Part::Demand,
-        Part::Shared,
-        Part::Fee,
-    ];
-
     fn label(self) -> String {
         match self {
             Part::Energy => tr!("kWh bought"),
@@ -194,20 +187,12 @@ impl Comparison {
             .into_iter()
             .filter(|it| it.2.is_some() || it.3.is_some());
         let compared = compared.map(|(participant, name, row, bill)| {
-            let mut spreadsheet = row.unwrap_or_default();
-            spreadsheet.amount = spreadsheet.amount.map(crate::account::fen);
-            let draft = bill.as_ref().map(ComparedFigures::of).unwrap_or_default();
-            ComparedTenant {
-                participant: Some(participant),
-                name: name.to_owned(),
-                spreadsheet,
-                draft,
-                difference: draft.amount.unwrap_or(0) - spreadsheet.amount.unwrap_or(0),
-                is_beyond_tolerance: false,
-                part: None,
-                readings: bill.as_ref().map(Bill::readings),
-                items: bill.map(|it| it.items).unwrap_or_default(),
-            }
+            ComparedTenant::new(
+                Some(participant),
+                name.to_owned(),
+                row.unwrap_or_default(),
+                bill,
+            )
         });
         let mut comparison = Comparison {
             month,
@@ -221,19 +206,9 @@ impl Comparison {
     }
 
     /// Adds the rows of a name that is not registered, such as a forgotten tenant.
-    pub fn add_unregistered(&mut self, name: String, mut spreadsheet: ComparedFigures) {
-        spreadsheet.amount = spreadsheet.amount.map(crate::account::fen);
-        self.tenants.push(ComparedTenant {
-            participant: None,
-            name,
-            spreadsheet,
-            draft: ComparedFigures::default(),
-            difference: -spreadsheet.amount.unwrap_or(0),
-            is_beyond_tolerance: false,
-            part: None,
-            items: Vec::new(),
-            readings: None,
-        });
+    pub fn add_unregistered(&mut self, name: String, spreadsheet: ComparedFigures) {
+        let tenant = ComparedTenant::new(None, name, spreadsheet, None);
+        self.tenants.push(tenant);
         self.judge();
     }
 
@@ -313,7 +288,7 @@ impl Comparison {
     pub fn verdict(&self) -> String {
         let (all, differing) = self.counts();
         let has_parts = |tenant: &ComparedTenant| {
-            Part::ALL[1..]
+            Part::VARIANTS[1..]
                 .iter()
                 .any(|part| part.of(&tenant.spreadsheet).is_some())
         };
@@ -409,6 +384,27 @@ impl Comparison {
 }
 
 impl ComparedTenant {
+    fn new(
+        participant: Option<ParticipantId>,
+        name: String,
+        mut spreadsheet: ComparedFigures,
+        bill: Option<Bill>,
+    ) -> ComparedTenant {
+        spreadsheet.amount = spreadsheet.amount.map(crate::account::fen);
+        let draft = bill.as_ref().map(ComparedFigures::of).unwrap_or_default();
+        ComparedTenant {
+            participant,
+            name,
+            spreadsheet,
+            draft,
+            difference: draft.amount.unwrap_or(0) - spreadsheet.amount.unwrap_or(0),
+            is_beyond_tolerance: false,
+            part: None,
+            readings: bill.as_ref().map(Bill::readings),
+            items: bill.map(|bill| bill.items).unwrap_or_default(),
+        }
+    }
+
     fn judge(&mut self, has_amounts: bool) {
         let (theirs, ours) = (self.spreadsheet, self.draft);
         let differs = |part: &Part| {
@@ -426,7 +422,7 @@ impl ComparedTenant {
             let explains = |it: i128| !has_amounts || (own > it) == (self.difference > 0);
             stated.is_some_and(|it| is_beyond_tolerance(it, own, part.tolerance()) && explains(it))
         };
-        let stated = Part::ALL.into_iter().find(differs);
+        let stated = Part::VARIANTS.iter().copied().find(differs);
         let total = theirs.amount.unwrap_or(0);
         let is_total_off = |without: i128| {
             is_beyond_tolerance(total, total + self.difference - without, AMOUNT_TOLERANCE)
@@ -439,7 +435,7 @@ impl ComparedTenant {
 
         // A spreadsheet without parts differs by one that it does not charge.
         let unstated = || {
-            let mut parts = Part::ALL[2..]
+            let mut parts = Part::VARIANTS[2..]
                 .iter()
                 .copied()
                 .filter(|it| it.of(&theirs).is_none());
@@ -524,7 +520,7 @@ impl ComparedTenant {
             tr!(">Wattle"),
             tr!(">Difference"),
         ]);
-        for part in Part::ALL {
+        for &part in Part::VARIANTS {
             if let Some((theirs, ours)) = part.of(&self.spreadsheet).zip(part.of(&self.draft)) {
                 let show = if part == Part::Energy {
                     shown::kwh
