@@ -4,7 +4,6 @@ use wattle_formats::books::{Booking, PointRun};
 use wattle_formats::entry::Entry;
 use wattle_formats::export::IndexedEntry;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::settlement::GreenSplit;
 use wattle_market::units::WattHours;
 
 use super::{
@@ -78,12 +77,6 @@ fn row(
     let line = found.line;
     let pool = &line.pool;
     let rest = &line.unmatched;
-    let GreenSplit {
-        self_used,
-        stored,
-        surplus,
-        lost,
-    } = line.green;
     let substituted = Vec::from_iter(found.substituted.iter().filter_map(json_name));
     let gain = line.credit.checked_sub(line.grid_alone);
     let mut row = vec![number(entry.index), reader.batch_time(), code(found.run)];
@@ -94,7 +87,7 @@ fn row(
         number(found.terms.building.0),
         words(substituted.join("+")),
         energy(line.load),
-        sum(&[self_used, stored, surplus, lost]),
+        number(line.green.total()),
         energy(line.surplus),
         energy(line.need),
         energy(line.contracted),

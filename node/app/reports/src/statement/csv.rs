@@ -4,7 +4,7 @@
 use std::io::{self, Write};
 
 use wattle_client::api::{Day, Posting, RunLine, SettledLine, Standing};
-use wattle_market::settlement::{GreenSplit, PostingKind};
+use wattle_market::settlement::PostingKind;
 use wattle_market::units::WattHours;
 use wattle_words::{csv, moment};
 
@@ -67,10 +67,6 @@ fn sum(parts: &[WattHours]) -> i128 {
     parts.iter().map(|part| i128::from(part.0)).sum()
 }
 
-fn green(split: GreenSplit) -> i128 {
-    sum(&[split.self_used, split.stored, split.surplus, split.lost])
-}
-
 fn sum_postings<'a>(postings: impl Iterator<Item = &'a Posting>, kind: PostingKind) -> i128 {
     let of_kind = postings.filter(|posting| posting.kind == kind);
     of_kind.map(|posting| i128::from(posting.amount.0)).sum()
@@ -98,7 +94,7 @@ fn fields(account: &Account, settled: &SettledLine, run: &RunLine) -> Vec<String
     ];
     let mut numbers = vec![
         sum(&[line.load]),
-        green(line.green),
+        line.green.total(),
         sum(&[line.surplus]),
         sum(&[line.need]),
         sum(&[line.contracted]),
@@ -114,7 +110,7 @@ fn fields(account: &Account, settled: &SettledLine, run: &RunLine) -> Vec<String
     numbers.extend([
         i128::from(line.credit.0),
         i128::from(line.grid_alone.0),
-        green(line.certified()),
+        line.certified().total(),
         sum(&[line.certified().self_used]),
         sum(&[line.sent]),
         sum(&[line.kept]),
