@@ -1,15 +1,31 @@
 //! Compares the ways to pay the demand part of a two-part tariff.
 
+use serde::{Deserialize, Serialize};
 use wattle_market::interval::LocalMonth;
 
 use crate::chart::{Chart, Quantity};
 use crate::day::Daily;
-pub use crate::demand_basis::DemandBasis;
 use crate::findings::{Finding, FindingKind};
 use crate::statistics::mean;
 
 /// Demand up to this multiple of the contract costs nothing extra.
 const TOLERANCE: f64 = 1.05;
+
+/// What the monthly charge is based on.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Copy)]
+#[serde(tag = "basis", rename_all = "snake_case")]
+pub enum DemandBasis {
+    /// The month's maximum demand.
+    Actual,
+    /// A contracted demand, with a surcharge above 105% of it.
+    Contract {
+        /// The contracted power.
+        kw: f64,
+    },
+    /// The transformer capacity.
+    Capacity,
+}
 
 /// The choices that a site has.
 #[derive(Debug, Clone, Copy)]

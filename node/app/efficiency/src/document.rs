@@ -8,7 +8,7 @@ use wattle_words::shown;
 
 use crate::alerts::{WasteAlert, WasteKind};
 use crate::chart::Chart;
-use crate::demand_basis::DemandBasis;
+use crate::demand::DemandBasis;
 use crate::evidence::{Evidence, SiteReport};
 use crate::findings::rise;
 use crate::findings::{Finding, FindingKind};

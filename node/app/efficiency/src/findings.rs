@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::chart::{Chart, Quantity};
 use crate::day::Day;
-use crate::demand_basis::DemandBasis;
+use crate::demand::DemandBasis;
 use crate::hours::Schedule;
 use crate::statistics::mean;
 use wattle_words::date::Date;

@@ -1,6 +1,7 @@
 //! What a user adds to the readings: measures, conditions and opening hours.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
@@ -119,23 +120,19 @@ impl Inputs {
                 ));
             }
         }
-        let outside = |series: &Daily, low, high| {
+        let outside = |series: &Daily, range: RangeInclusive<f64>| {
             series
                 .iter()
-                .find(|(_, value)| !(low..=high).contains(*value))
+                .find(|(_, value)| !range.contains(*value))
                 .map(|(date, _)| *date)
         };
-        if let Some(date) = outside(
-            &self.temperature,
-            *TEMPERATURES.start(),
-            *TEMPERATURES.end(),
-        ) {
+        if let Some(date) = outside(&self.temperature, TEMPERATURES) {
             return Err(tr!(
                 "implausible mean temperature on {}; use degrees Celsius",
                 date
             ));
         }
-        match outside(&self.production, 0.0, 1e15) {
+        match outside(&self.production, 0.0..=1e15) {
             Some(date) => Err(tr!(
                 "invalid production volume on {}; use zero or a positive number",
                 date

@@ -28,7 +28,6 @@ pub mod baseline;
 pub mod chart;
 pub mod day;
 pub mod demand;
-mod demand_basis;
 mod document;
 pub mod evidence;
 pub mod findings;
