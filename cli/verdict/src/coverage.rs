@@ -8,6 +8,7 @@ use wattle_words::message;
 use wattle_words::{moment, shown};
 
 use crate::period::period_text;
+use crate::succession::nodes_text;
 
 /// The period, completeness, settlement stage, estimated share and double-signing. `unchecked` is
 /// the number of initial entries that were never replayed.
@@ -142,16 +143,13 @@ pub fn double_signing(case: &ConvictionSummary) -> String {
         Convicted::Nodes {
             nodes,
             sizes: [first, second],
-        } => {
-            let nodes: Vec<String> = nodes.iter().map(ToString::to_string).collect();
-            message!(
-                "double-signing.node",
-                case.entry,
-                nodes.join(", "),
-                first,
-                second
-            )
-        }
+        } => message!(
+            "double-signing.node",
+            case.entry,
+            nodes_text(nodes),
+            first,
+            second
+        ),
     }
 }
 

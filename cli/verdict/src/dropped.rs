@@ -12,6 +12,8 @@ use wattle_verify::summary::Summary;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
+use crate::months;
+
 /// A document of an earlier export that follows the point of the restore.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct DroppedEntry {
@@ -130,10 +132,6 @@ pub(crate) fn table(all: &[DroppedEntry], summary: &Summary) -> Table {
         tr!("Remark"),
     ]);
     for one in all {
-        let name = summary
-            .participants
-            .get(&one.participant)
-            .map(|it| it.name.clone());
         table.row([
             match one.kind {
                 DroppedKind::Deposit => tr!("Payment received"),
@@ -142,7 +140,7 @@ pub(crate) fn table(all: &[DroppedEntry], summary: &Summary) -> Table {
                 DroppedKind::Note => tr!("Debit or credit note"),
                 DroppedKind::Dispute => tr!("Dispute"),
             },
-            name.unwrap_or_else(|| one.participant.to_string()),
+            months::name(one.participant, summary),
             one.amount
                 .map_or_else(String::new, |it| shown::yuan(it.0.into())),
             one.text.clone(),

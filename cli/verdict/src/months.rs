@@ -160,7 +160,7 @@ fn add_plants(document: &mut Document, summary: &Summary, verdict: &Verdict<'_>)
     }
 }
 
-fn name(id: ParticipantId, summary: &Summary) -> String {
+pub(crate) fn name(id: ParticipantId, summary: &Summary) -> String {
     let participant = summary.participants.get(&id);
     participant.map_or_else(|| id.to_string(), |it| it.name.clone())
 }

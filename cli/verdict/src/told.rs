@@ -35,11 +35,7 @@ pub struct FailureDescription {
 
 /// Describes what a passed check guarantees, or returns `None` for a name that is not a `Claim`.
 pub fn meaning(claim: &str) -> Option<String> {
-    let known = Claim::ALL
-        .into_iter()
-        .chain([Claim::History])
-        .find(|known| known.name() == claim);
-    Some(match known? {
+    Some(match claim_named(claim)? {
         Claim::Form => message!("check.form"),
         Claim::BytesToRoot => message!("check.bytes-to-root"),
         Claim::Tiles => message!("check.tiles"),
@@ -96,6 +92,11 @@ pub fn diagnostics(report: &Report, source: &dyn Source, folder: &str) -> Vec<Fa
     all
 }
 
+fn claim_named(name: &str) -> Option<Claim> {
+    let mut claims = Claim::ALL.into_iter().chain([Claim::History]);
+    claims.find(|claim| claim.name() == name)
+}
+
 /// Whether a check concerns values that the replay derives.
 fn is_figure(finding: &Finding) -> bool {
     let figures = [
@@ -115,10 +116,8 @@ fn of_finding(
     folder: &str,
     report: &Report,
 ) -> FailureDescription {
-    let claims = Claim::ALL.into_iter().chain([Claim::History]);
-    let claim = claims.into_iter().find(|it| it.name() == finding.claim);
     let at = place.map(|place| place_text(place, report));
-    let sentence = match (claim, at) {
+    let sentence = match (claim_named(finding.claim), at) {
         (Some(Claim::AuthorSignatures), Some(at)) => {
             message!("finding.signature", at)
         }
