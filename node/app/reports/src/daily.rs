@@ -159,16 +159,11 @@ pub fn legend_of(view: View) -> String {
             "Energy is in kWh and cost in CNY. Energy cost excludes demand charges and fees; a \
              negative cost is a credit."
         ),
-        _ => legend(),
+        _ => tr!(
+            "Energy is in kWh and cost in CNY. Energy cost excludes demand charges, \
+             fees, true-ups and notes; a negative cost is a credit."
+        ),
     }
-}
-
-/// Explains the units and signs of a table of [`Measure::columns`].
-pub fn legend() -> String {
-    tr!(
-        "Energy is in kWh and cost in CNY. Energy cost excludes demand charges, \
-         fees, true-ups and notes; a negative cost is a credit."
-    )
 }
 
 /// A table of labeled totals. A tilde marks the rows that include estimates.

@@ -379,9 +379,7 @@ impl CheckedBill {
             lacks_seller,
         }
     }
-}
 
-impl CheckedBill {
     /// See [`Bill::set_verbose`].
     pub fn set_verbose(&mut self, is_verbose: bool) {
         self.bill.set_verbose(is_verbose);

@@ -1,9 +1,8 @@
-//! Meter totals over a period, and how far they may differ from each other and the utility bill.
+//! Meter totals over a period, and how far they may differ from each other.
 
 use std::ops::RangeInclusive;
 
 use wattle_formats::books::LIMITS;
-pub use wattle_formats::books::bill_mismatch;
 use wattle_market::interval::DeliveryInterval;
 pub use wattle_state::billing::MeterTotal as Total;
 
