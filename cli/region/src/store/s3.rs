@@ -4,7 +4,7 @@ use super::Version;
 use crate::Error;
 use crate::limits::ATTEMPTS_MAX;
 use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle};
-use serde::{Deserialize, de::DeserializeOwned};
+use serde::Deserialize;
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
 use tr::tr;
@@ -37,7 +37,7 @@ struct Response {
 
 impl Response {
     fn code(&self) -> String {
-        xml::<ErrorBody>(&self.body)
+        quick_xml::de::from_reader::<_, ErrorBody>(self.body.as_slice())
             .map(|it| it.code)
             .unwrap_or_default()
     }
@@ -203,8 +203,8 @@ impl S3 {
             let url = action.sign(TRANSFER_TIMEOUT);
             let response = self.send(prefix, || self.agent.get(url.as_str()).call())?;
             let body = self.success(prefix, response)?.body;
-            let page: Listing =
-                xml(&body).map_err(|error| Error::access(self.place(prefix), error.to_string()))?;
+            let page: Listing = quick_xml::de::from_reader(body.as_slice())
+                .map_err(|error| Error::access(self.place(prefix), error.to_string()))?;
             let objects = page
                 .contents
                 .iter()
@@ -306,10 +306,6 @@ struct Listing {
 #[serde(rename_all = "PascalCase")]
 struct ListedObject {
     key: String,
-}
-
-fn xml<T: DeserializeOwned>(body: &[u8]) -> Result<T, quick_xml::DeError> {
-    quick_xml::de::from_reader(body)
 }
 
 #[cfg(test)]
