@@ -155,7 +155,7 @@ fn row(change: &BrowserChange, park: Park<'_>) -> (String, String) {
         (Some(old), new) => Some(format!("{old} → {}", new.as_deref().unwrap_or("–"))),
     };
     let meter = change.meter.map(|id| {
-        let asset = park.installed(id).and_then(|it| it.setup(park.now).asset);
+        let asset = park.setup(id, park.now).asset;
         tr!("Meter {}", asset.unwrap_or_else(|| id.to_string()))
     });
     let from = change

@@ -47,10 +47,7 @@ pub fn meters(park: Park<'_>, records: &dyn Records) -> BTreeMap<MeterId, Listed
         if superseded_at(id, park.registry).is_some_and(|end| end <= latest.interval.next()) {
             return None;
         }
-        let is_manual = point.is_none()
-            || park
-                .installed(id)
-                .is_some_and(|it| it.setup(park.now).periodic);
+        let is_manual = point.is_none() || park.setup(id, park.now).periodic;
         let moved_out = point_at(id, park.now, park).and_then(|row| row.until);
         let due = moved_out.filter(|until| *until <= park.now).unwrap_or(due);
         let listed = ListedMeter {
@@ -186,10 +183,8 @@ pub fn label(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
 
 /// A meter's asset number, ID and direction.
 pub fn details(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
-    let asset = park.installed(meter).and_then(|it| it.setup(at).asset);
-    let kind = devices(park)
-        .find(|it| it.0 == meter)
-        .map(|it| kind_name(it.1));
+    let asset = park.setup(meter, at).asset;
+    let kind = kind_of(meter, park).map(kind_name);
     let parts = asset.into_iter().chain([format!("#{meter}")]).chain(kind);
     parts.collect::<Vec<_>>().join(" · ")
 }
@@ -237,4 +232,9 @@ pub(crate) fn kind_name(kind: MeterKind) -> String {
 pub(crate) fn recorded_details(id: ParticipantId, records: &dyn Records) -> Option<Party> {
     let latest = records.customer(id)?.invoices.account?.details.pop();
     Some(latest.map(|(_, it)| it).unwrap_or_default())
+}
+
+/// What a meter measures, if it is registered.
+pub(crate) fn kind_of(meter: MeterId, park: Park<'_>) -> Option<MeterKind> {
+    devices(park).find_map(|(id, kind, _)| (id == meter).then_some(kind))
 }

@@ -8,7 +8,8 @@ use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::PublicKey;
-use wattle_formats::registration::{MeterId, ParticipantId, Point, Role};
+use wattle_formats::metering::MeterSetup;
+use wattle_formats::registration::{MeterId, ParticipantId, Point, Ratio, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
@@ -106,6 +107,18 @@ impl<'a> Park<'a> {
             .billing
             .as_ref()
             .is_some_and(|it| it.from <= at)
+    }
+
+    /// A meter's setup in an interval, or the defaults if it has none.
+    pub(crate) fn setup(self, meter: MeterId, at: DeliveryInterval) -> MeterSetup {
+        let installed = self.installed(meter);
+        installed.map(|meter| meter.setup(at)).unwrap_or_default()
+    }
+
+    /// A meter's transformer ratio in an interval.
+    pub(crate) fn ratio(self, meter: MeterId, at: DeliveryInterval) -> Ratio {
+        let installed = self.installed(meter);
+        installed.map_or(Ratio::ONE, |meter| meter.ratio(at))
     }
 
     /// A meter's attributes under the billing rules.

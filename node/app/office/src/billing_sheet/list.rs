@@ -314,10 +314,7 @@ fn meter_cells(row: &ConvertedRow<'_>, mode: ReadMode, conversion: &Conversion<'
     if was_common && mode != ReadMode::Interval {
         cells.insert("profile", mode.name().to_owned());
     }
-    let has_windows = was_common
-        || park
-            .installed(meter)
-            .is_some_and(|it| !it.setup(period.last).windows.is_empty());
+    let has_windows = was_common || !park.setup(meter, period.last).windows.is_empty();
     let is_successor = row.status == RowStatus::Successor;
     let opening = values
         .previous

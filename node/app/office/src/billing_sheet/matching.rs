@@ -73,11 +73,7 @@ impl<'a> Directory<'a> {
     /// The main meters, and those that are read periodically.
     pub(super) fn hand_read(&self) -> impl Iterator<Item = MeterId> {
         let is_main = |id: MeterId| self.park.registry.boundary.iter().any(|it| it.id == id);
-        let is_periodic = |id| {
-            self.park
-                .installed(id)
-                .is_some_and(|it| it.setup(LATEST).periodic)
-        };
+        let is_periodic = |id| self.park.setup(id, LATEST).periodic;
         self.kinds
             .keys()
             .copied()

@@ -199,8 +199,7 @@ pub(super) fn opening(
         since
     } else {
         // The ledger opens a hand-read month with the reading that is nearest to the reading day.
-        let installed = park.installed(meter);
-        let is_hand_read = installed.is_some_and(|own| own.setup(period.last).periodic);
+        let is_hand_read = park.setup(meter, period.last).periodic;
         let round = period.previous_round(park).filter(|_| is_hand_read);
         round.unwrap_or(period.read_at.minus(month))
     };
@@ -282,9 +281,7 @@ fn series(row: &ConvertedRow<'_>, period: &SheetPeriod, park: Park<'_>) -> Optio
         ("register", kwh(current.total)),
     ];
 
-    let has_windows = park
-        .installed(meter)
-        .is_some_and(|it| !it.setup(at.minus(1)).windows.is_empty());
+    let has_windows = !park.setup(meter, at.minus(1)).windows.is_empty();
     let bands = current.bands.filter(|_| has_windows).into_iter().flatten();
     cells.extend(
         BAND_NAMES

@@ -143,11 +143,7 @@ impl<'a> MeterRead<'a> {
         previous: Option<BillingRead>,
         old: Option<BillingRead>,
     ) -> Vec<Input> {
-        let setup = self
-            .park
-            .installed(self.meter.id)
-            .map(|it| it.setup(time))
-            .unwrap_or_default();
+        let setup = self.park.setup(self.meter.id, time);
         let mut inputs = vec![
             Input::hidden("meter", self.meter.id),
             Input::new("at", InputKind::Time, tr!("Time of the reading"))

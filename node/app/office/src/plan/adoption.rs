@@ -25,7 +25,8 @@ use wattle_words::shown;
 
 use super::tenancy::LATEST;
 use super::{Doubt, DoubtCode, Plan, Refusal};
-use crate::{Park, Records, directory};
+use crate::directory::kind_of;
+use crate::{Park, Records};
 use case::{Case, Offer};
 use opening::{Openings, opening_doubt};
 
@@ -76,10 +77,6 @@ pub fn plan(
         }
     }
     Ok(plan)
-}
-
-fn kind_of(meter: MeterId, park: Park<'_>) -> Option<MeterKind> {
-    directory::devices(park).find_map(|(id, kind, _)| (id == meter).then_some(kind))
 }
 
 /// Shows how a new key's register relates to the ledger's.

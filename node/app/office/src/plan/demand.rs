@@ -139,12 +139,8 @@ pub(crate) fn proposals(
             .meters
             .iter()
             .filter(|it| it.point == point && !it.is_deducted);
-        let is_hand_read = rows.any(|row| {
-            !row.kind.is_credit()
-                && park
-                    .installed(row.meter)
-                    .is_some_and(|meter| meter.setup(row.last).periodic)
-        });
+        let is_hand_read =
+            rows.any(|row| !row.kind.is_credit() && park.setup(row.meter, row.last).periodic);
 
         let mean_w = billed_mean_w(point, &own.meters, park)?;
         let command = format!(

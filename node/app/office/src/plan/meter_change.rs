@@ -87,10 +87,8 @@ impl MeterChange {
     }
 
     fn has_bands(&self, park: Park<'_>) -> bool {
-        park.installed(self.meter).is_some_and(|installed| {
-            let setup = installed.setup(self.interval);
-            setup.periodic && !setup.windows.is_empty()
-        })
+        let setup = park.setup(self.meter, self.interval);
+        setup.periodic && !setup.windows.is_empty()
     }
 
     /// The old meter's final reading, and the new meter's opening reading 15 minutes later.

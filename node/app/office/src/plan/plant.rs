@@ -21,6 +21,7 @@ use super::reading::{self, ReadingRequest};
 use super::tenancy::{LATEST, reading_reminder};
 use super::tenants::next_id;
 use super::{Plan, Refusal, demand, plant_terms};
+use crate::directory::kind_of;
 use crate::{Park, Records, directory, values};
 
 /// Where the plant is connected.
@@ -233,11 +234,6 @@ fn successor(id: PointId, park: Park<'_>) -> Option<PointId> {
         .map(|it| &it.point)
         .find(follows)
         .map(|it| it.id)
-}
-
-fn kind_of(meter: MeterId, park: Park<'_>) -> Option<MeterKind> {
-    let mut all = park.registry.meters.iter();
-    all.find(|it| it.id == meter).map(|it| it.kind)
 }
 
 impl Succession<'_> {

@@ -319,8 +319,7 @@ fn common_areas(draft: &DraftMonth, awaited: Awaited, park: Park<'_>) -> Option<
 }
 
 fn is_awaited(meter: &BilledMeter, awaited: Awaited, park: Park<'_>) -> bool {
-    let installed = park.installed(meter.meter);
-    awaited == Awaited::AllMeters || installed.is_some_and(|it| it.setup(meter.last).periodic)
+    awaited == Awaited::AllMeters || park.setup(meter.meter, meter.last).periodic
 }
 
 /// One sentence for each common area whose use would be left out for lack of a reading.

@@ -422,7 +422,7 @@ pub(crate) fn assess(
     };
 
     // A main meter that is read on the reading day measures another period than the utility does.
-    let is_hand_read = |id| park.installed(id).is_some_and(|it| it.setup(last).periodic);
+    let is_hand_read = |id| park.setup(id, last).periodic;
     let is_shifted = park.registry.reading_day().is_some()
         && park.registry.boundary.iter().any(|it| is_hand_read(it.id));
     let (main, consumed) = match main {

@@ -11,6 +11,7 @@ use wattle_ordered::Map;
 
 use super::convert::check_windows;
 use super::{Cause, Import, Problem, RegisterHistory};
+use crate::directory::kind_of;
 
 /// The stated energy of each band, by the interval that ends its period.
 pub(super) type BandEnergies = Map<DeliveryInterval, [WattHours; BANDS]>;
@@ -21,9 +22,8 @@ const ROUNDING_WH: i128 = 5_000;
 impl Import<'_> {
     /// Whether its bands cannot change a bill, as those in the report of a plant without hours.
     pub(super) fn needs_no_bands(&self, meter: &InstalledMeter) -> bool {
-        let mut meters = self.park.registry.meters.iter();
         check_windows(meter).is_err()
-            && meters.any(|it| it.id == self.meter && it.kind == MeterKind::Generation)
+            && kind_of(self.meter, self.park) == Some(MeterKind::Generation)
     }
 
     /// The series with its days summed where a day's band has no hours. No sum crosses the end of a

@@ -29,10 +29,10 @@ const DEMAND_HEADING: [&str; 2] = [">Maximum demand (kW)", ">最大需量(kW)"];
 pub fn blank(park: Park<'_>, records: &dyn Records) -> Sheet {
     let due = directory::nearest_reading_day(park);
     let meters = directory::hand_read(park, records);
-    let setup = |id| park.installed(id).map(|it| it.setup(park.now));
+    let setup = |id| park.setup(id, park.now);
     let has_bands = meters
         .iter()
-        .any(|meter| setup(meter.id).is_some_and(|it| !it.windows.is_empty()));
+        .any(|meter| !setup(meter.id).windows.is_empty());
     let width = HEADINGS.len() - if has_bands { 0 } else { BANDS };
 
     let rows = meters.into_iter().map(|meter| {
@@ -44,7 +44,7 @@ pub fn blank(park: Park<'_>, records: &dyn Records) -> Sheet {
         let mut row = vec![
             Cell::Text(meter.owner),
             Cell::Text(format!("#{}", meter.id)),
-            Cell::Text(setup(meter.id).and_then(|it| it.asset).unwrap_or_default()),
+            Cell::Text(setup(meter.id).asset.unwrap_or_default()),
             Cell::Date(date),
             Cell::Number(meter.latest.register.0.into(), 3),
         ];

@@ -425,10 +425,7 @@ impl Examiner<'_> {
 
     fn move_out_between(&mut self, meter: MeterId, (start, end): Period) {
         let day = DeliveryInterval::PER_DAY;
-        let is_hand_read = self
-            .park
-            .installed(meter)
-            .is_some_and(|it| it.setup(end).periodic);
+        let is_hand_read = self.park.setup(meter, end).periodic;
         let left = directory::point_at(meter, start.next(), self.park).and_then(|it| it.until);
         let left =
             left.filter(|it| is_hand_read && start.next().plus(day) < *it && it.plus(day) <= end);
@@ -447,10 +444,7 @@ impl Examiner<'_> {
     }
 
     fn compare_bands(&mut self, meter: MeterId, previous: BillingRead, read: BillingRead) {
-        let is_hand_read = self
-            .park
-            .installed(meter)
-            .is_some_and(|it| it.setup(read.interval).periodic);
+        let is_hand_read = self.park.setup(meter, read.interval).periodic;
 
         let doubt = match (previous.bands, read.bands) {
             (Some(_), None) if is_hand_read => Doubt::mistake(

@@ -11,11 +11,6 @@ use crate::plan::reading::{self, ReadingRequest};
 use crate::plan::{Plan, demand, tenancy};
 use crate::{Park, directory};
 
-pub(super) fn is_hand_read(meter: MeterId, park: Park<'_>) -> bool {
-    park.installed(meter)
-        .is_some_and(|it| it.setup(park.now).periodic)
-}
-
 /// The inputs for one meter's registers.
 pub(super) fn inputs(meter: MeterId, task: &Task<'_>) -> Vec<Input> {
     let park = task.park;

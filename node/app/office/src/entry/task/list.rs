@@ -102,9 +102,7 @@ pub(super) fn list(task: Task<'_>) -> CheckedForm {
 /// A list would take a known asset number for that meter, and not for a new one.
 fn check_new_asset(asset: Option<&str>, park: Park<'_>) -> Result<(), String> {
     let has_it = |id: &MeterId| {
-        let own = park
-            .installed(*id)
-            .and_then(|meter| meter.setup(tenancy::LATEST).asset);
+        let own = park.setup(*id, tenancy::LATEST).asset;
         own.zip(asset)
             .is_some_and(|(own, asset)| own.eq_ignore_ascii_case(asset))
     };

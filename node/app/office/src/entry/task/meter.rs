@@ -6,13 +6,14 @@ use wattle_formats::browser::unowned_key;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::metering::{Amendment, BANDS, FLAT_BAND};
-use wattle_formats::registration::{MeterId, Ratio};
+use wattle_formats::registration::MeterId;
 use wattle_formats::rejection::Rejection;
 use wattle_market::units::WattHours;
 use wattle_reports::bands;
 use wattle_words::{moment, shown};
 
 use super::{FormOrChooser, Task, reason_input, refusal_message};
+use crate::directory;
 use crate::entry::{Form, Input, InputKind, kw, kwh, rejected, text};
 use crate::plan::correction::{self, Correction};
 use crate::plan::history::History;
@@ -20,7 +21,6 @@ use crate::plan::meter_change::{self, MeterChange};
 use crate::plan::reading::{self, ReadingRequest};
 use crate::plan::{Plan, demand, tenancy};
 use crate::values::{self, all_bands};
-use crate::{Park, directory};
 
 pub(super) fn handover(task: Task<'_>) -> FormOrChooser {
     let (mut form, meter) = task.about_meter(tr!("Hand over a meter"))?;
@@ -92,7 +92,7 @@ pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
         )
         .hint(Some(tr!(
             "The old meter's is {}.",
-            ratio_text(ratio_of(meter, park))
+            ratio_text(park.ratio(meter, park.now))
         ))),
         key_input(),
     ]);
@@ -127,11 +127,7 @@ pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
 
         plan.preview
             .extend(key.map(|key| (tr!("Key"), key.to_string())));
-        if key.is_none()
-            && park
-                .installed(meter)
-                .is_none_or(|it| !it.setup(at).periodic)
-        {
+        if key.is_none() && !park.setup(meter, at).periodic {
             plan.notes.push(tr!(
                 "Without a key, no gateway can report for this meter, and the office must upload \
                  its readings."
@@ -177,8 +173,10 @@ pub(super) fn demand(task: Task<'_>) -> FormOrChooser {
 pub(super) fn ratio(task: Task<'_>) -> FormOrChooser {
     let (mut form, meter) = task.about_meter(tr!("Correct a transformer ratio"))?;
     let park = task.park;
-    form.facts
-        .push((tr!("Transformer ratio"), ratio_text(ratio_of(meter, park))));
+    form.facts.push((
+        tr!("Transformer ratio"),
+        ratio_text(park.ratio(meter, park.now)),
+    ));
 
     let inputs = [
         Input::new("ratio", InputKind::Text, tr!("Right ratio"))
@@ -268,11 +266,10 @@ pub(super) fn reading(task: Task<'_>) -> FormOrChooser {
 /// A hand-read meter's billed readings, newest first. Any other meter has one in each interval.
 fn billed_times(meter: MeterId, task: &Task<'_>) -> InputKind {
     let park = task.park;
-    let installed = park
-        .installed(meter)
-        .filter(|own| own.setup(park.now).periodic);
+    let is_hand_read = park.setup(meter, park.now).periodic;
     let period = (park.genesis.body().first_interval.minus(1), park.now);
-    let Some(known) = installed.and_then(|_| task.records.registers(meter, period)) else {
+    let known = is_hand_read.then(|| task.records.registers(meter, period));
+    let Some(known) = known.flatten() else {
         return InputKind::Time;
     };
 
@@ -299,11 +296,6 @@ pub(super) fn key_input() -> Input {
         .hint(Some(hint))
 }
 
-fn ratio_of(meter: MeterId, park: Park<'_>) -> Ratio {
-    park.installed(meter)
-        .map_or(Ratio::ONE, |it| it.ratio(park.now))
-}
-
 /// One input for each time-of-use register that a hand-read meter has. A register keeps its value
 /// when its band no longer has hours.
 pub(super) fn band_inputs(
@@ -313,10 +305,7 @@ pub(super) fn band_inputs(
 ) -> impl Iterator<Item = Input> + use<> {
     let park = task.park;
     let prefix = prefix.to_owned();
-    let setup = park
-        .installed(meter)
-        .map(|it| it.setup(park.now))
-        .filter(|it| it.periodic);
+    let setup = Some(park.setup(meter, park.now)).filter(|setup| setup.periodic);
     let windows = setup.unwrap_or_default().windows;
 
     let history = History::load_registers(meter, (park.now, park.now), task.records);

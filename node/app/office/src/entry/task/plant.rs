@@ -16,7 +16,7 @@ pub(super) fn plant(task: Task<'_>) -> FormOrChooser {
         "The tenant keeps its account, lease and sub-meters, and gets one bill for the month."
     ));
     let mut meters = directory::meters_of(point.id, park.now, park);
-    meters.retain(|id| closing::is_hand_read(*id, park));
+    meters.retain(|id| park.setup(*id, park.now).periodic);
 
     let wirings = [
         ("behind", tr!("Behind the tenant's two-way meter")),

@@ -47,7 +47,7 @@ pub(super) fn move_out(task: Task<'_>) -> FormOrChooser {
     };
 
     let mut meters = directory::meters_of(point.id, park.now, park);
-    meters.retain(|id| row.until.is_none() && closing::is_hand_read(*id, park));
+    meters.retain(|id| row.until.is_none() && park.setup(*id, park.now).periodic);
     let readings = Vec::from_iter(meters.iter().flat_map(|id| closing::inputs(*id, &task)));
     let others = [
         Input::new(

@@ -94,8 +94,7 @@ impl Offer {
     }
 
     pub(super) fn ratio(&self, park: Park<'_>) -> Ratio {
-        let installed = park.installed(self.id());
-        installed.map_or(Ratio::ONE, |own| own.ratio(DeliveryInterval(u64::MAX)))
+        park.ratio(self.id(), DeliveryInterval(u64::MAX))
     }
 
     /// The active keys that were registered before the offered one. The key with which the meter

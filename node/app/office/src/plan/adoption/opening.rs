@@ -464,8 +464,7 @@ pub(crate) fn billed_from_zero(draft: &DraftMonth, park: Park<'_>) -> Vec<(Meter
 
         // A clerk who types a month's reading has been asked already.
         let is_typed = billed.is_read_at_ends() && u64::from(billed.estimated) + 1 >= length;
-        let installed = park.installed(billed.meter);
-        let is_hand_read = installed.is_some_and(|meter| meter.setup(billed.last).periodic);
+        let is_hand_read = park.setup(billed.meter, billed.last).periodic;
         let has_gap = u64::from(billed.estimated) >= DeliveryInterval::PER_DAY;
 
         is_first

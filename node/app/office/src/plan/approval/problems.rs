@@ -278,10 +278,7 @@ fn other_reading_day(draft: &DraftMonth, review: Review<'_>, park: Park<'_>) -> 
     };
     let has_failure = fails(CheckCode::UtilityEnergy) || fails(CheckCode::Losses);
 
-    let is_hand_read = |id| {
-        park.installed(id)
-            .is_some_and(|it| it.setup(draft.status.last).periodic)
-    };
+    let is_hand_read = |id| park.setup(id, draft.status.last).periodic;
     let meters = draft.bills.iter().flat_map(|it| &it.meters);
     let meters = Vec::from_iter(meters.filter(|it| is_hand_read(it.meter)));
     let needed = meters.iter().filter_map(|meter| {

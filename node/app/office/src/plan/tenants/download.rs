@@ -319,8 +319,8 @@ fn describe_meter(
     };
 
     let name = |id: MeterId| {
-        park.installed(id)
-            .and_then(|it| it.setup(LATEST).asset)
+        park.setup(id, LATEST)
+            .asset
             .unwrap_or_else(|| format!("#{id}"))
     };
     row.text("meter", kind.to_owned());
