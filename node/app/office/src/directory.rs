@@ -213,7 +213,7 @@ pub(crate) fn point_at(
 ) -> Option<&RegisteredPoint> {
     let assigned = park.installed(meter).and_then(|it| it.point(at));
     let id = assigned.or_else(|| devices(park).find(|it| it.0 == meter)?.2)?;
-    park.registry.points.iter().find(|row| row.point.id == id)
+    park.point(id)
 }
 
 pub(crate) fn kind_name(kind: MeterKind) -> String {

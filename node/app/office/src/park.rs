@@ -1,13 +1,14 @@
 //! What the office's checks know about a park.
 
-use wattle_client::api::ChangeReport;
 use wattle_client::api::{
     BillingStatus, ClosedMonth, DraftMonth, InstalledMeter, MeterRegisters, Registry,
 };
+use wattle_client::api::{ChangeReport, RegisteredPoint};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::PublicKey;
+use wattle_formats::lease::Lease;
 use wattle_formats::metering::MeterSetup;
 use wattle_formats::registration::{MeterId, ParticipantId, Point, Ratio, Role};
 use wattle_formats::rejection::Rejection;
@@ -119,6 +120,23 @@ impl<'a> Park<'a> {
     pub(crate) fn ratio(self, meter: MeterId, at: DeliveryInterval) -> Ratio {
         let installed = self.installed(meter);
         installed.map_or(Ratio::ONE, |meter| meter.ratio(at))
+    }
+
+    /// A metering point, with its end and its standing instruction.
+    pub(crate) fn point(self, id: PointId) -> Option<&'a RegisteredPoint> {
+        self.registry.points.iter().find(|row| row.point.id == id)
+    }
+
+    /// The participant who owns the park.
+    pub(crate) fn landlord(self) -> Option<ParticipantId> {
+        Some(self.registry.month_terms.last()?.terms.residue_owner)
+    }
+
+    /// Every version of every lease, by point and first interval.
+    pub(crate) fn lease_versions(self) -> &'a [(PointId, DeliveryInterval, Option<Lease>)] {
+        self.registry
+            .leases()
+            .map_or(&[], |leases| &leases.versions)
     }
 
     /// A meter's attributes under the billing rules.

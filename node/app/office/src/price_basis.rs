@@ -112,8 +112,7 @@ pub(crate) fn tariffs_paid(
     park: Park<'_>,
 ) -> BTreeSet<(TariffId, DeliveryInterval)> {
     let registry = park.registry;
-    let landlord = registry.month_terms.last();
-    let landlord = landlord.map(|row| row.terms.residue_owner);
+    let landlord = park.landlord();
     let pays = |row: &&RegisteredPoint| {
         let holder = row.point.participant;
         tenant.map_or(Some(holder) != landlord, |own| own == holder)

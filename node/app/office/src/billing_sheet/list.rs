@@ -212,11 +212,7 @@ fn point_cells(
         ("building", point.building.0.to_string()),
         ("wattle point", point.id.0.to_string()),
     ]);
-    let registered = park
-        .registry
-        .points
-        .iter()
-        .find(|it| it.point.id == point.id);
+    let registered = park.point(point.id);
     cells.extend(
         registered
             .and_then(|it| it.until)
@@ -305,12 +301,7 @@ fn meter_cells(row: &ConvertedRow<'_>, mode: ReadMode, conversion: &Conversion<'
     // A common area is used around the clock, and is billed without its bands.
     let was_common = row.is_reassigned
         && row.kind == RowKind::Tenant
-        && directory::tenant(meter, period.last, park)
-            == park
-                .registry
-                .month_terms
-                .last()
-                .map(|row| row.terms.residue_owner);
+        && directory::tenant(meter, period.last, park) == park.landlord();
     if was_common && mode != ReadMode::Interval {
         cells.insert("profile", mode.name().to_owned());
     }

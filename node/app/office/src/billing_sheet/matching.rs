@@ -28,7 +28,6 @@ pub(super) struct Directory<'a> {
     tenants: BTreeMap<String, ParticipantId>,
     /// The meters that each participant has last.
     held: BTreeMap<ParticipantId, Vec<MeterId>>,
-    landlord: Option<ParticipantId>,
 }
 
 impl<'a> Directory<'a> {
@@ -39,11 +38,6 @@ impl<'a> Directory<'a> {
             assets: BTreeMap::new(),
             tenants: BTreeMap::new(),
             held: BTreeMap::new(),
-            landlord: park
-                .registry
-                .month_terms
-                .last()
-                .map(|it| it.terms.residue_owner),
         };
         for (id, kind, _) in directory::devices(park) {
             all.kinds.insert(id, kind);
@@ -120,7 +114,7 @@ impl<'a> Directory<'a> {
         let is_tenants = row.proposed == RowKind::Tenant
             && row
                 .get(SheetRole::Name)
-                .is_some_and(|name| self.participant(name) != self.landlord)
+                .is_some_and(|name| self.participant(name) != self.park.landlord())
             && row.get(SheetRole::Amount).is_some();
         (!(has_own_numbers || is_supply && is_tenants)).then_some(id)
     }
@@ -171,7 +165,7 @@ impl<'a> Directory<'a> {
         match (self.point(meter, at), self.kinds[&meter]) {
             (None, MeterKind::Export) => RowKind::MainExport,
             (None, _) => RowKind::MainMeter,
-            (Some(point), _) if Some(point.participant) != self.landlord => RowKind::Tenant,
+            (Some(point), _) if Some(point.participant) != self.park.landlord() => RowKind::Tenant,
             (_, MeterKind::Generation) => RowKind::Plant,
             _ => RowKind::CommonArea,
         }

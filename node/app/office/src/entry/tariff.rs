@@ -49,9 +49,8 @@ pub(crate) fn of_park(
     let registry = park.registry;
     let mut all = in_force(at, park);
     let points = || registry.points.iter().map(|it| &it.point);
-    let leases = registry.leases().map_or(&[][..], |it| &it.versions);
     let mut holders = BTreeMap::<TariffId, BTreeSet<PointId>>::new();
-    for (point, _, lease) in leases {
+    for (point, _, lease) in park.lease_versions() {
         if let Some(lease) = lease {
             holders.entry(lease.tariff).or_default().insert(*point);
         }

@@ -24,12 +24,7 @@ const MEAN_TOLERANCE_PERCENT: i128 = 3;
 /// Plans a point's maximum demand, with the ratio applied.
 pub fn plan(point: PointId, month: LocalMonth, watts: u32, reason: &str, park: Park<'_>) -> Plan {
     let mut plan = Plan::default();
-    if let Some(row) = park
-        .registry
-        .points
-        .iter()
-        .find(|row| row.point.id == point)
-    {
+    if let Some(row) = park.point(point) {
         plan.show(
             tr!("Tenant"),
             park.name(row.point.participant).unwrap_or_default(),
@@ -59,11 +54,7 @@ pub(crate) fn below_mean(
         return None;
     }
 
-    let row = park
-        .registry
-        .points
-        .iter()
-        .find(|it| it.point.id == point)?;
+    let row = park.point(point)?;
     let text = tr!(
         "{0}: a maximum demand of {1} kW is below the mean power of {2} kW.",
         park.name(row.point.participant).unwrap_or_default(),

@@ -151,7 +151,7 @@ fn average_prices(status: &BillingStatus, park: Park<'_>) -> Vec<Derived> {
 fn seller(park: Park<'_>, records: &dyn Records) -> Option<Derived> {
     // Only a node of edition 7 reports what is published.
     park.registry.leases()?.inclusive_from?;
-    let landlord = park.registry.month_terms.last()?.terms.residue_owner;
+    let landlord = park.landlord()?;
     let (_, party) = records
         .customer(landlord)?
         .invoices

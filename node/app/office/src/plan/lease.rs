@@ -206,7 +206,7 @@ impl<'a> LeasePlanner<'a> {
             ),
         );
 
-        let versions = registry.leases().map_or(&[][..], |it| &it.versions);
+        let versions = self.park.lease_versions();
         // An outdated tenant list is recognized by the terms that were replaced.
         if versions.iter().any(|it| (it.0, it.1) == (point.id, from)) {
             plan.actions.push(Record::of_replaced_lease(point.id, old));
@@ -328,11 +328,7 @@ impl<'a> LeasePlanner<'a> {
 pub fn keep_reasons_private(plan: &mut Plan, park: Park<'_>) {
     let lease_of = |action: &Action| match action.backdated()? {
         Action::SetLease { point, from, .. } => {
-            let row = park
-                .registry
-                .points
-                .iter()
-                .find(|it| it.point.id == point)?;
+            let row = park.point(point)?;
             Some((row.point.participant, (point, from)))
         }
         _ => None,

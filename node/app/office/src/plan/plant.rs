@@ -314,7 +314,7 @@ impl Succession<'_> {
 
         let lease =
             Some(registry.lease(&old.point, from)).filter(|it| *it != Lease::of(&self.point));
-        let versions = registry.leases().into_iter().flat_map(|it| &it.versions);
+        let versions = self.park.lease_versions().iter();
         let later = versions.filter(|it| it.0 == old.point.id && it.1 > from);
         let leases = lease.map(|it| (from, Some(it))).into_iter();
         let leases = leases.chain(later.map(|it| (it.1, it.2)));

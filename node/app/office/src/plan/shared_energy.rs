@@ -30,8 +30,7 @@ use crate::{Park, directory};
 
 /// The landlord's metering points that have not ended by a month. They can be common areas.
 pub fn candidates(month: LocalMonth, park: Park<'_>) -> Vec<&Point> {
-    let landlord = park.registry.month_terms.last();
-    let landlord = landlord.map(|it| it.terms.residue_owner);
+    let landlord = park.landlord();
     let first = moment::of_month(month, park.offset()).unwrap_or_default().0;
     let rows = park.registry.points.iter().filter(|it| {
         Some(it.point.participant) == landlord && it.until.is_none_or(|end| end > first)
@@ -230,7 +229,7 @@ pub(crate) fn sharing(
         losses::share(&mut sharing, awaited, draft, reconciliation, park);
     }
 
-    let landlord = park.registry.month_terms.last()?.terms.residue_owner;
+    let landlord = park.landlord()?;
     let shared = &mut sharing.shared;
     let tenants = draft.bills.iter();
     let shares = tenants

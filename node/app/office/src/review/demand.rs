@@ -39,7 +39,7 @@ impl Examiner<'_> {
 
     fn compare_with_mean(&mut self, point: PointId, month: Period, watts: u32) {
         let park = self.park;
-        let row = park.registry.points.iter().find(|it| it.point.id == point);
+        let row = park.point(point);
         let last = row
             .and_then(|it| it.until)
             .map_or(month.1, |it| it.minus(1).min(month.1));

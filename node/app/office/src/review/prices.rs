@@ -150,11 +150,7 @@ impl Examiner<'_> {
 
     pub(super) fn lease(&mut self, id: PointId, from: DeliveryInterval, lease: Option<Lease>) {
         let registry = self.park.registry;
-        let point = registry
-            .points
-            .iter()
-            .map(|it| &it.point)
-            .find(|it| it.id == id);
+        let point = self.park.point(id).map(|row| &row.point);
         let old = point.map(|point| registry.lease(point, from));
         let Some(new) = lease.or(point.map(Lease::of)) else {
             return;

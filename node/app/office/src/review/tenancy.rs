@@ -45,8 +45,7 @@ impl Examiner<'_> {
     }
 
     pub(super) fn move_out(&mut self, point: PointId, from: DeliveryInterval) {
-        let mut points = self.park.registry.points.iter();
-        let Some(row) = points.find(|it| it.point.id == point) else {
+        let Some(row) = self.park.point(point) else {
             return;
         };
         self.affects(
@@ -68,8 +67,7 @@ impl Examiner<'_> {
 
     pub(super) fn handover(&mut self, meter: MeterId, point: PointId, from: DeliveryInterval) {
         self.affects(from, Impact::Replacement);
-        let mut points = self.park.registry.points.iter();
-        let new = points.find(|it| it.point.id == point);
+        let new = self.park.point(point);
         if let Some((old, new)) = directory::point_at(meter, from, self.park).zip(new) {
             let [old, new] = [old, new].map(|it| directory::point_label(&it.point, self.park));
             self.change(

@@ -90,8 +90,7 @@ impl Plan {
     }
 
     fn pool_limits(&mut self, point: PointId, ask: Price, bid: Option<Price>, park: Park<'_>) {
-        let mut points = park.registry.points.iter().map(|it| &it.point);
-        let start = points.find(|it| it.id == point).map(|it| it.from);
+        let start = park.point(point).map(|row| row.point.from);
         let first = park.next_open().max(start.unwrap_or(park.now));
         let day = (0..DeliveryInterval::PER_DAY).map(|later| first.plus(later));
         let text = high_limit_warning(ask.max(bid.unwrap_or(ask)), highest_price(point, day, park));

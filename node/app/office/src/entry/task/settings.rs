@@ -27,7 +27,7 @@ const BANDS: [&str; 5] = ["sharp", "peak", "flat", "valley", "deep-valley"];
 const SEASONS: [&str; 5] = ["season1", "season2", "season3", "season4", "season5"];
 
 pub(super) fn payee(task: Task<'_>) -> Option<FormOrChooser> {
-    let landlord = task.park.registry.month_terms.last()?.terms.residue_owner;
+    let landlord = task.park.landlord()?;
     let name = task.park.name(landlord)?.to_owned();
     let old = directory::recorded_details(landlord, task.records).unwrap_or_default();
 

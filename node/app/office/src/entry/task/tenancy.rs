@@ -29,12 +29,7 @@ pub(super) fn move_out(task: Task<'_>) -> FormOrChooser {
     let others = others
         .map(|it| (it.id.to_string(), it.name.clone()))
         .collect();
-    let row = park
-        .registry
-        .points
-        .iter()
-        .find(|it| it.point.id == point.id)
-        .expect("it was chosen from these");
+    let row = park.point(point.id).expect("it was chosen from these");
     form.facts
         .extend(row.until.map(|it| (tr!("Billed until"), park.time(it))));
 

@@ -315,10 +315,7 @@ impl Correction {
                 })
             }
             Input::Lease(id, change) => {
-                let mut points = park.registry.points.iter().map(|row| &row.point);
-                let point = points
-                    .find(|it| it.id == id)
-                    .ok_or(Rejection::UnknownPoint)?;
+                let point = &park.point(id).ok_or(Rejection::UnknownPoint)?.point;
                 LeasePlanner::new(park)?.add((point, from), Some(&change), &mut plan)?;
                 plan.notes.clear();
                 plan.corrected_inputs = std::mem::take(&mut plan.actions);

@@ -180,11 +180,7 @@ fn follow(
     let registry = park.registry;
     let setups: BTreeSet<_> = meter.setups.iter().map(|it| it.0).collect();
     let start = setups.first().map_or(start, |first| start.max(*first));
-    let leases = registry
-        .leases()
-        .into_iter()
-        .flat_map(|it| &it.versions)
-        .map(|it| it.1);
+    let leases = park.lease_versions().iter().map(|it| it.1);
     let changes = registry.tariffs.iter().map(|it| it.from).chain(leases);
     let changes = changes
         .filter(|at| *at <= park.now.plus(HORIZON))

@@ -95,15 +95,7 @@ pub(super) fn find(
     Ok(())
 }
 
-impl<'a> Finder<'a> {
-    fn registered(&self, point: &Point) -> Option<&'a RegisteredPoint> {
-        self.park
-            .registry
-            .points
-            .iter()
-            .find(|it| it.point.id == point.id)
-    }
-
+impl Finder<'_> {
     fn add(&mut self, text: String, from: DeliveryInterval, input: Input) -> &mut Difference {
         let all = &mut self.plan.differences;
         all.push(Difference::new(text, Correction::new(from, None, input)));
@@ -146,7 +138,7 @@ impl<'a> Finder<'a> {
     /// The tenancy that a point's rows describe.
     fn tenancy(&self, point: &Point, rows: &[&Row]) -> Result<Tenancy, Refusal> {
         let line = &self.lines[rows[0].index];
-        let registered = self.registered(point);
+        let registered = self.park.point(point.id);
         let new = || Tenancy {
             point: Point {
                 from: rows[0].from.min(point.from),
@@ -243,7 +235,10 @@ impl<'a> Finder<'a> {
     fn compare_tenancy(&mut self, wanted: Tenancy, point: &Point, rows: &[&Row]) {
         let line = &self.lines[rows[0].index];
         let park = self.park;
-        let old = self.registered(point).map(|it| tenancy::recorded(it, park));
+        let old = self
+            .park
+            .point(point.id)
+            .map(|it| tenancy::recorded(it, park));
         let time = |at: Option<DeliveryInterval>| at.map_or(ABSENT.to_owned(), |it| park.time(it));
 
         let mut texts = Vec::new();

@@ -247,11 +247,7 @@ fn point_rows(
     );
 
     let lease = park.registry.lease(point, LATEST);
-    let versions = park
-        .registry
-        .leases()
-        .into_iter()
-        .flat_map(|it| &it.versions);
+    let versions = park.lease_versions().iter();
     let latest = versions
         .filter(|it| it.0 == point.id)
         .fold(park.now.max(point.from), |a, b| a.max(b.1));

@@ -93,7 +93,7 @@ pub(super) fn plan_leases(work: &mut Work, start: &Start, park: Park<'_>) -> Res
 
     let mut planner = LeasePlanner::new(park)?;
     planner.reserve(work.new_tariffs.iter().copied());
-    let versions = park.registry.leases().map_or(&[][..], |it| &it.versions);
+    let versions = park.lease_versions();
     // A sheet states the terms of its own month, and not those of an earlier, open one.
     let sheet_start = start.changes_from.filter(|from| {
         let month = LocalMonth::of(*from, park.offset());
