@@ -4,6 +4,7 @@ use wattle_client::api::{
     BillingStatus, ClosedMonth, DraftMonth, InstalledMeter, MeterRegisters, Registry,
 };
 use wattle_client::api::{ChangeReport, RegisteredPoint};
+use wattle_formats::billing::MonthCloseTerms;
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::genesis::Genesis;
@@ -12,8 +13,11 @@ use wattle_formats::lease::Lease;
 use wattle_formats::metering::MeterSetup;
 use wattle_formats::registration::{MeterId, ParticipantId, Point, Ratio, Role};
 use wattle_formats::rejection::Rejection;
+use wattle_market::capacity::CapacityPrices;
+use wattle_market::grid_bill::GridTerms;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
+use wattle_market::resale::BillingTerms;
 use wattle_market::units::Money;
 use wattle_reports::account::Customer;
 use wattle_words::date::Date;
@@ -104,10 +108,7 @@ impl<'a> Park<'a> {
 
     /// Whether the billing rules apply to an interval.
     pub(crate) fn has_billing_at(self, at: DeliveryInterval) -> bool {
-        self.registry
-            .billing
-            .as_ref()
-            .is_some_and(|it| it.from <= at)
+        self.billed_from().is_some_and(|from| from <= at)
     }
 
     /// A meter's setup in an interval, or the defaults if it has none.
@@ -137,6 +138,34 @@ impl<'a> Park<'a> {
         self.registry
             .leases()
             .map_or(&[], |leases| &leases.versions)
+    }
+
+    /// The first interval under the billing rules.
+    pub(crate) fn billed_from(self) -> Option<DeliveryInterval> {
+        Some(self.registry.billing.as_ref()?.from)
+    }
+
+    /// The loss uplift and resale terms in an interval, or the defaults without the billing rules.
+    pub(crate) fn billing_terms(self, at: DeliveryInterval) -> BillingTerms {
+        let billing = self.registry.billing.as_ref();
+        billing.map(|rules| rules.terms_at(at)).unwrap_or_default()
+    }
+
+    /// The monthly prices in an interval.
+    pub(crate) fn month_terms(self, at: DeliveryInterval) -> Option<MonthCloseTerms> {
+        let mut versions = self.registry.month_terms.iter();
+        Some(versions.rfind(|row| row.from <= at)?.terms)
+    }
+
+    /// The price tiers and the resale cap in an interval.
+    pub(crate) fn grid_terms(self, at: DeliveryInterval) -> Option<&'a GridTerms> {
+        let mut versions = self.registry.grid.iter();
+        versions.rfind(|row| row.from <= at)?.terms.as_ref()
+    }
+
+    /// The capacity prices in an interval, if the capacity charge is shared.
+    pub(crate) fn capacity_prices(self, at: DeliveryInterval) -> Option<CapacityPrices> {
+        self.registry.capacity.as_ref()?.at(at)
     }
 
     /// A meter's attributes under the billing rules.

@@ -72,8 +72,7 @@ pub fn of_bills(tenant: Option<ParticipantId>, month: LocalMonth, park: Park<'_>
     let registry = park.registry;
     let period = IntervalRange::of_month(month, park.offset());
     // An average price replaces every tariff, and has its own warnings.
-    let mut billing = registry.billing.iter();
-    if billing.any(|rules| rules.terms_at(period.last).average.is_some()) {
+    if park.billing_terms(period.last).average.is_some() {
         return PriceBasis::Current;
     }
 

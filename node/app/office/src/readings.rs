@@ -140,7 +140,7 @@ impl<'a> Import<'a> {
         options: &'a ReadOptions,
         park: Park<'a>,
     ) -> Result<Self, Problem> {
-        let start = park.registry.billing.as_ref().map(|billing| billing.from);
+        let start = park.billed_from();
         // Earlier rules need interval energy to be added up into registers.
         let is_covered = !matches!(&series.values, Values::Energy(all) if all.first() < start);
         let billing = start.zip(park.installed(meter)).filter(|_| is_covered);

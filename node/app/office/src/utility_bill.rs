@@ -20,12 +20,7 @@ pub(crate) fn unallocated(month: LocalMonth, lines: &GridLines, park: Park<'_>) 
     let first = of_month(month, park.offset())?
         .0
         .max(park.registry.month_close_from.unwrap_or_default());
-    let terms = park
-        .registry
-        .grid
-        .iter()
-        .rfind(|row| row.from <= first)
-        .and_then(|row| row.terms.as_ref());
+    let terms = park.grid_terms(first);
     let amount = i128::from(lines.power_factor.0) + i128::from(lines.overrun.0);
     let text = if amount < 0 {
         tr!(

@@ -40,11 +40,7 @@ impl SheetPeriod {
         park: Park<'_>,
         records: &dyn Records,
     ) -> Result<SheetPeriod, Refusal> {
-        let billed_from = park
-            .registry
-            .billing
-            .as_ref()
-            .map_or(park.now, |it| it.from);
+        let billed_from = park.billed_from().unwrap_or(park.now);
         let of_rows = commonest(sheet.rows.iter().filter_map(|it| row_time(it, park)));
         let stated = of_rows.or_else(|| time(sheet.date.as_ref()?, park));
         let titled = || Some(closing(titled_month(sheet, park)?, park));
@@ -153,8 +149,7 @@ impl SheetPeriod {
     }
 
     fn is_first_round(&self, park: Park<'_>) -> bool {
-        let billing = park.registry.billing.as_ref();
-        billing.is_some_and(|rules| rules.from == self.first) || !has_periodic_meters(park.registry)
+        park.billed_from() == Some(self.first) || !has_periodic_meters(park.registry)
     }
 
     /// When the round before was due, if this one fits the park's reading day.

@@ -180,12 +180,7 @@ fn prices(task: Task<'_>) -> Option<CheckedForm> {
         .parse("month")
         .and_then(|it| moment::of_month(it, park.offset()));
     let from = first.map_or(tariff::upcoming(park).0, |(first, _)| first);
-    let from = from.max(
-        park.registry
-            .billing
-            .as_ref()
-            .map_or(from, |it| it.from.min(park.now)),
-    );
+    let from = from.max(park.billed_from().map_or(from, |first| first.min(park.now)));
     let all = tariff::in_force(from, park);
     let id = fields
         .parse("tariff")

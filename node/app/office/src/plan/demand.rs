@@ -167,11 +167,7 @@ pub(crate) fn is_billed(meter: MeterId, at: DeliveryInterval, park: Park<'_>) ->
         return false;
     };
     let own = registry.lease(&row.point, last).demand_price;
-    let shares_capacity = registry
-        .capacity
-        .as_ref()
-        .and_then(|it| it.at(at))
-        .is_some();
+    let shares_capacity = park.capacity_prices(at).is_some();
     if shares_capacity {
         // The peaks divide the utility's excess demand charge.
         own != Some(0) || !registry.allows_inclusive(last)

@@ -15,11 +15,7 @@ pub(crate) const COMMAND: &str = "wattle correct utility-bill --hours --reason T
 /// The correction that gives all such meters their tariff's hours from a month on, with a preview
 /// that names them. It has no parts if there are none.
 pub fn correction(since: Option<LocalMonth>, park: Park<'_>) -> (Correction, Plan) {
-    let start = park
-        .registry
-        .billing
-        .as_ref()
-        .map_or(park.now, |it| it.from);
+    let start = park.billed_from().unwrap_or(park.now);
     let [first_month, current] = [start, park.now].map(|at| LocalMonth::of(at, park.offset()));
     let mut parts = Vec::new();
     let mut preview = Plan::default();

@@ -242,7 +242,7 @@ impl<'a> LeasePlanner<'a> {
         // A lease that pays the capacity charge keeps doing so if only its fee or rating changes.
         let becomes_inclusive =
             change.pricing.is_some() || change.demand_price.or(old.demand_price) == Some(0);
-        let shares_capacity = shares_capacity(registry, from)
+        let shares_capacity = self.park.capacity_prices(from).is_some()
             && !(becomes_inclusive && registry.allows_inclusive(from));
 
         let mut change = *change;
@@ -356,13 +356,8 @@ pub(crate) fn monthly_doubts(
     from: DeliveryInterval,
     park: Park<'_>,
 ) -> Vec<Doubt> {
-    let row = park
-        .registry
-        .month_terms
-        .iter()
-        .rfind(|row| row.from <= from);
-    let monthly = row.filter(|_| demand_price > Some(0)).and_then(|row| {
-        let mut terms = row.terms;
+    let terms = park.month_terms(from).filter(|_| demand_price > Some(0));
+    let monthly = terms.and_then(|mut terms| {
         terms.prices.demand = demand_price?;
         prices::review(&Prices::Monthly(terms).action(from), park)
     });
@@ -379,11 +374,4 @@ fn inactive() -> Refusal {
         tr!("this park does not use the lease rules"),
         "wattle registrar rules activate leases".to_owned(),
     )
-}
-
-fn shares_capacity(registry: &Registry, at: DeliveryInterval) -> bool {
-    registry
-        .capacity
-        .as_ref()
-        .is_some_and(|it| it.at(at).is_some())
 }

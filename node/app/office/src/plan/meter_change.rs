@@ -121,7 +121,7 @@ pub fn ratio_start(meter: MeterId, status: &BillingStatus, park: Park<'_>) -> De
     let unlocked = shared_energy::first_unlocked(status, park);
     let first = IntervalRange::of_month(unlocked, park.offset()).first;
     let changes = park.installed(meter).into_iter().flat_map(|it| &it.ratios);
-    let billed_from = park.registry.billing.as_ref().map(|rules| rules.from);
+    let billed_from = park.billed_from();
     let starts = changes.map(|(from, _)| *from).chain(billed_from);
     starts
         .chain(adoption::start_of(meter, park))

@@ -68,14 +68,9 @@ impl NoteRequest {
             return Err(Rejection::AmountInvalid.into());
         }
 
-        let fee_rate = park
-            .registry
-            .billing
-            .as_ref()
-            .and_then(|it| it.terms_at(month.last).fee_vat_bp);
         let rate = match self.kind {
             LineKind::WriteOff => Some(0),
-            LineKind::Fee => fee_rate,
+            LineKind::Fee => park.billing_terms(month.last).fee_vat_bp,
             _ => None,
         };
         let vat_bp = self

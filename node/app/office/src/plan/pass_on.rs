@@ -12,7 +12,7 @@ use wattle_formats::event::Action;
 use wattle_formats::record::SharingRule;
 use wattle_formats::registration::Point;
 use wattle_market::grid_bill::GridTerms;
-use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
+use wattle_market::interval::{IntervalRange, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price};
 use wattle_words::moment;
@@ -56,10 +56,10 @@ impl PassOn {
         PassOn {
             prices: Some(lines.surcharge),
             remainder: Some(lines.bills_remainder),
-            capacity: Some(capacity::prices_at(first, park).is_some()),
+            capacity: Some(park.capacity_prices(first).is_some()),
             common_areas: Some(rule.map(|it| it.common_points.clone()).unwrap_or_default()),
             losses: Some(rule.is_some_and(|it| it.shares_losses)),
-            power_factor: Some(grid_terms(first, park).is_some()),
+            power_factor: Some(park.grid_terms(first).is_some()),
         }
     }
 
@@ -288,7 +288,7 @@ pub(crate) fn legal_notice() -> String {
 /// The ledger allocates the adjustment under any grid terms, even those without tiers or a cap.
 fn power_factor(month: LocalMonth, is_on: bool, park: Park<'_>) -> Result<Plan, Refusal> {
     let from = billed_period(month, park).first;
-    let current = grid_terms(from, park);
+    let current = park.grid_terms(from);
     if is_on == current.is_some() {
         return Ok(Plan::default());
     }
@@ -315,15 +315,10 @@ fn power_factor(month: LocalMonth, is_on: bool, park: Park<'_>) -> Result<Plan, 
     Ok(plan)
 }
 
-fn grid_terms(at: DeliveryInterval, park: Park<'_>) -> Option<&GridTerms> {
-    let row = park.registry.grid.iter().rfind(|it| it.from <= at);
-    row?.terms.as_ref()
-}
-
 /// The part of a month that the billing rules cover.
 fn billed_period(month: LocalMonth, park: Park<'_>) -> IntervalRange {
     let (first, last) = moment::of_month(month, park.offset()).unwrap_or_default();
-    let start = park.registry.billing.as_ref().map_or(first, |it| it.from);
+    let start = park.billed_from().unwrap_or(first);
     IntervalRange::new(first.max(start), last)
 }
 

@@ -219,12 +219,7 @@ fn reordered(action: &Action, park: Park<'_>) -> Option<Doubt> {
     let new = registered(action)?;
     let RegisteredTariff { id, from, .. } = new;
 
-    let earlier = park
-        .registry
-        .tariffs
-        .iter()
-        .filter(|it| it.id == id && it.from <= from);
-    let old = earlier.max_by_key(|it| it.from)?;
+    let old = tariff_at(id, from, park.registry)?;
 
     let price = |version: &RegisteredTariff, at| -> Option<Price> {
         let kind = park.registry.kind_of_day(at, park.offset());

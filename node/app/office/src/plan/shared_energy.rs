@@ -42,7 +42,7 @@ pub fn candidates(month: LocalMonth, park: Park<'_>) -> Vec<&Point> {
 pub fn first_unlocked(status: &BillingStatus, park: Park<'_>) -> LocalMonth {
     let unlocked = status.months.iter();
     let mut unlocked = unlocked.filter(|it| it.state != MonthState::Locked);
-    let start = park.registry.billing.as_ref().map(|it| it.from);
+    let start = park.billed_from();
     let now = LocalMonth::of(park.now.max(start.unwrap_or_default()), park.offset());
     unlocked.next().map_or(now, |it| it.month)
 }
@@ -82,7 +82,7 @@ pub fn set_rule(
     let (first, last) = period
         .filter(|it| rule.from >= first_unlocked(status, park) && it.1 >= start)
         .ok_or(Rejection::MonthLocked)?;
-    if rule.is_on() && terms_at(last, park).average.is_some() {
+    if rule.is_on() && park.billing_terms(last).average.is_some() {
         return Err(tr!(
             "the park resells at the utility's average price, which allows no loss uplift"
         )
@@ -137,8 +137,7 @@ fn consequences(last: DeliveryInterval, park: Park<'_>) -> Vec<String> {
         super::pass_on::legal_notice(),
         tr!("The shares count toward the overcharge figure."),
     ];
-    let grid = registry.grid.iter().rfind(|it| it.from <= last);
-    if let Some(cap) = grid.and_then(|it| it.terms.as_ref()?.resale_cap_bp) {
+    if let Some(cap) = park.grid_terms(last).and_then(|terms| terms.resale_cap_bp) {
         notes.push(tr!(
             "The resale cap of {} refunds whatever the shares add above it.",
             shown::percent(i128::from(cap))
@@ -277,7 +276,7 @@ pub(crate) fn corrected_rate_bp(
 fn common_areas(draft: &DraftMonth, awaited: Awaited, park: Park<'_>) -> Option<Sharing> {
     let month = draft.status.month;
     let rule = park.registry.sharing_rule(month)?;
-    let terms = terms_at(draft.status.last, park);
+    let terms = park.billing_terms(draft.status.last);
     if draft.status.state == MonthState::Running || terms.average.is_some() {
         return None;
     }
@@ -332,7 +331,7 @@ pub(crate) fn unread_common_areas(draft: &DraftMonth, park: Park<'_>) -> Vec<Str
 /// Whether a month shares energy.
 pub(crate) fn shares(status: &UnclosedMonth, park: Park<'_>) -> bool {
     let rule = park.registry.sharing_rule(status.month);
-    rule.is_some_and(SharingRule::is_on) && terms_at(status.last, park).average.is_none()
+    rule.is_some_and(SharingRule::is_on) && park.billing_terms(status.last).average.is_none()
 }
 
 fn has_closing_readings(
@@ -372,7 +371,7 @@ pub(crate) fn update(
     park: Park<'_>,
 ) -> Option<Derived> {
     let month = draft.status.month;
-    let terms = terms_at(draft.status.last, park);
+    let terms = park.billing_terms(draft.status.last);
     let recorded = park.registry.shared_energy_of(month);
     let applied = applied_in(&draft.status, park);
     let balance = sharing.and_then(|it| it.balance);
@@ -410,7 +409,7 @@ pub(crate) fn update(
 
 /// The actions that give one month a loss uplift, unless it has that.
 pub(crate) fn set_rate(status: &UnclosedMonth, loss_bp: u32, park: Park<'_>) -> Vec<Action> {
-    let terms = terms_at(status.last, park);
+    let terms = park.billing_terms(status.last);
     let set = |from, terms| {
         let action = Action::SetBillingTerms { from, terms };
         action.backdate(&tr!("shared energy of {}", status.month))
@@ -430,12 +429,7 @@ pub(crate) fn set_rate(status: &UnclosedMonth, loss_bp: u32, park: Park<'_>) -> 
 /// The month's recorded calculation, unless its loss uplift was changed afterwards.
 pub(crate) fn applied_in(status: &UnclosedMonth, park: Park<'_>) -> Option<SharedEnergy> {
     let recorded = park.registry.shared_energy_of(status.month);
-    recorded.filter(|it| it.rate_bp() == terms_at(status.last, park).loss_bp)
-}
-
-fn terms_at(at: DeliveryInterval, park: Park<'_>) -> BillingTerms {
-    let billing = park.registry.billing.as_ref();
-    billing.map(|it| it.terms_at(at)).unwrap_or_default()
+    recorded.filter(|it| it.rate_bp() == park.billing_terms(status.last).loss_bp)
 }
 
 /// Whether a meter's energy ends with a measurement, at most some intervals after its period.

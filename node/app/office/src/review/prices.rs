@@ -169,8 +169,8 @@ impl Examiner<'_> {
             self.park,
         ));
         if let Some(fee) = changed(|it| Some(it.fee?.0)) {
-            let row = registry.month_terms.iter().rfind(|row| row.from <= from);
-            let before = old.and_then(|it| it.fee.or(Some(row?.terms.prices.fee)));
+            let terms = self.park.month_terms(from);
+            let before = old.and_then(|it| it.fee.or(Some(terms?.prices.fee)));
             self.raise(fee_doubt(id, before, Money(fee)));
         }
 
@@ -235,20 +235,10 @@ impl Examiner<'_> {
     }
 
     fn resale_terms(&mut self, from: DeliveryInterval, new: &BillingTerms) {
-        let old = self
-            .park
-            .registry
-            .billing
-            .as_ref()
-            .map(|it| it.terms_at(from));
+        let old = self.park.billing_terms(from);
         let uplifts =
             |lease: &BillingTerms| [lease.loss_bp, lease.average.map_or(0, |it| it.uplift_bp)];
-        for (old, new) in old
-            .as_ref()
-            .map_or([0; 2], uplifts)
-            .into_iter()
-            .zip(uplifts(new))
-        {
+        for (old, new) in uplifts(&old).into_iter().zip(uplifts(new)) {
             if old != new {
                 self.uplift(new);
             }
@@ -267,14 +257,10 @@ impl Examiner<'_> {
     }
 
     fn lease_rows(&mut self, point: &Point, from: DeliveryInterval, old: &Lease, new: &Lease) {
-        let registry = self.park.registry;
         let name = point_name(point.id);
-        let monthly = registry.month_terms.iter().rfind(|row| row.from <= from);
-        let monthly = monthly.map(|row| row.terms.prices).unwrap_or_default();
-        let loss_bp = registry
-            .billing
-            .as_ref()
-            .map_or(0, |it| it.terms_at(from).loss_bp);
+        let monthly = self.park.month_terms(from);
+        let monthly = monthly.map(|terms| terms.prices).unwrap_or_default();
+        let loss_bp = self.park.billing_terms(from).loss_bp;
         let terms = |lease: &Lease| {
             let prices = lease.prices(monthly);
             [

@@ -183,10 +183,6 @@ fn ranges(typed: &str) -> Result<Vec<String>, String> {
 pub(super) fn park_prices(task: Task<'_>) -> FormOrChooser {
     let park = task.park;
     let schedule = park.registry.price_schedule(park.genesis);
-    let monthly = |at| {
-        let mut all = park.registry.month_terms.iter();
-        all.rfind(|it| it.from <= at).map(|it| it.terms)
-    };
     let (month, first) = task.month_input();
     let shown_terms = schedule.uncapped_terms(first);
 
@@ -198,7 +194,7 @@ pub(super) fn park_prices(task: Task<'_>) -> FormOrChooser {
         let input = Input::new(name, InputKind::Number, label).hint(Some(hint));
         input.value(Some(shown::price(price)))
     };
-    let demand = monthly(first).map(|lease| {
+    let demand = park.month_terms(first).map(|lease| {
         let hint = tr!("Tenants pay it on their highest power of the month. 0 means no charge.");
         let label = tr!("Demand price, CNY/kW");
         price("demand", label, Price(lease.prices.demand), hint)
@@ -236,7 +232,7 @@ pub(super) fn park_prices(task: Task<'_>) -> FormOrChooser {
         }
 
         let demand = form.optional("demand", values::demand)?;
-        if let Some((demand, mut terms)) = demand.zip(monthly(from))
+        if let Some((demand, mut terms)) = demand.zip(park.month_terms(from))
             && demand.0 != terms.prices.demand
         {
             terms.prices.demand = demand.0;
@@ -271,7 +267,6 @@ impl Task<'_> {
         let month = form.required("month", moment::month)?;
         let period = moment::of_month(month, self.park.offset());
         let (first, _) = period.ok_or_else(|| tr!("invalid month {}", month))?;
-        let billing = self.park.registry.billing.as_ref();
-        Ok(billing.map_or(first, |it| it.from.max(first)))
+        Ok(self.park.billed_from().unwrap_or(first).max(first))
     }
 }

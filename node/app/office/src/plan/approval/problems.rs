@@ -309,7 +309,7 @@ fn wrong_hours(draft: &DraftMonth, review: Review<'_>, park: Park<'_>) -> Option
 /// A tenant or a kVA can be registered after the utility's bill has divided its basic charge.
 fn assumed_capacity(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
     let month = draft.status.month;
-    let prices = park.registry.capacity.as_ref()?.at(draft.status.first)?;
+    let prices = park.capacity_prices(draft.status.first)?;
 
     let lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
     let shares = lines.filter(|it| it.kind == LineKind::Capacity);

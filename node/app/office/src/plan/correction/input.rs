@@ -180,7 +180,7 @@ impl Correction {
     pub fn of_reading(meter: MeterId, read: BillingRead, park: Park<'_>) -> Self {
         let interval = recorded_at(meter, read.interval, park);
         let read = BillingRead { interval, ..read };
-        let start = park.registry.billing.as_ref().map(|it| it.from);
+        let start = park.billed_from();
         let from = read.interval.max(start.unwrap_or(read.interval));
         Correction::new(from, None, Input::reading(meter, read)).with_closed_month(park)
     }
@@ -284,12 +284,7 @@ impl Correction {
             Input::Tariff(id, prices) => Prices::Tariff(id, prices).action(from),
             Input::CalendarTariff(id, prices) => Prices::CalendarTariff(id, prices).action(from),
             Input::DemandPrice { price } => {
-                let row = park
-                    .registry
-                    .month_terms
-                    .iter()
-                    .rfind(|row| row.from <= from);
-                let mut terms = row.ok_or(Rejection::MonthNotClosed)?.terms;
+                let mut terms = park.month_terms(from).ok_or(Rejection::MonthNotClosed)?;
                 terms.prices.demand = price;
                 Prices::Monthly(terms).action(from)
             }

@@ -31,11 +31,6 @@ struct Capacities {
     assumed: u64,
 }
 
-pub(super) fn prices_at(at: DeliveryInterval, park: Park<'_>) -> Option<CapacityPrices> {
-    let rows = &park.registry.capacity.as_ref()?.prices;
-    rows.iter().rfind(|it| it.from <= at)?.prices
-}
-
 /// Starts, updates or ends the allocation of the bill's basic charge.
 pub(super) fn plan(
     lines: &UtilityLines,
@@ -45,7 +40,7 @@ pub(super) fn plan(
 ) -> Result<Plan, Refusal> {
     let month = lines.month;
     let from = billed_period(month, park).first;
-    let current = prices_at(from, park);
+    let current = park.capacity_prices(from);
 
     // A park that is also billed a grid fee per kVA has terms that the bill's line does not give.
     let has_own_terms = current.is_some_and(|it| it.grid_fee != Price::ZERO);
@@ -244,7 +239,7 @@ fn is_inclusive(point: &Point, period: IntervalRange, park: Park<'_>) -> bool {
 /// Whether a point pays no share because its kVA is missing.
 pub(crate) fn is_exempt(point: &Point, at: DeliveryInterval, park: Park<'_>) -> bool {
     park.registry.lease(point, at).demand_price == Some(0)
-        && prices_at(at, park).is_some()
+        && park.capacity_prices(at).is_some()
         && is_assumed(point, park)
 }
 

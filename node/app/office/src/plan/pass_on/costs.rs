@@ -119,22 +119,13 @@ impl ChosenBill<'_> {
 fn own_terms(month: LocalMonth, park: Park<'_>) -> (bool, bool) {
     let registry = park.registry;
     let period = billed_period(month, park);
-    let terms = registry
-        .month_terms
-        .iter()
-        .rfind(|it| it.from <= period.first);
-    let uplift = registry
-        .billing
-        .as_ref()
-        .map(|it| it.terms_at(period.last).loss_bp);
+    let terms = park.month_terms(period.first);
+    let uplift = park.billing_terms(period.last).loss_bp;
     let shared = registry.shared_energy_of(month);
 
     (
-        terms.is_some_and(|it| it.terms.prices.demand > 0),
-        shared
-            .map(|it| it.replaced_bp)
-            .or(uplift)
-            .is_some_and(|bp| bp > 0),
+        terms.is_some_and(|it| it.prices.demand > 0),
+        shared.map_or(uplift, |it| it.replaced_bp) > 0,
     )
 }
 

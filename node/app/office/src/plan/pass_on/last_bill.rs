@@ -42,8 +42,7 @@ pub fn first_month(status: &BillingStatus, park: Park<'_>) -> Option<LocalMonth>
 
 /// Now, or the start of billing if that is later.
 fn current_interval(park: Park<'_>) -> DeliveryInterval {
-    let billing = park.registry.billing.as_ref();
-    billing.map_or(park.now, |rules| rules.from.max(park.now))
+    park.billed_from().unwrap_or_default().max(park.now)
 }
 
 /// The bands that have hours in the month of some lines, from the highest.

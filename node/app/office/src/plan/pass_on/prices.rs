@@ -30,8 +30,7 @@ pub(crate) fn can_bill_at_prices(month: LocalMonth, park: Park<'_>) -> bool {
     let registry = park.registry;
     let last = billed_period(month, park).last;
     let is_spot = registry.spot.iter().any(|it| it.at(last).is_some());
-    let mut billing = registry.billing.iter();
-    let is_average = billing.any(|it| it.terms_at(last).average.is_some());
+    let is_average = park.billing_terms(last).average.is_some();
     registry.leases().is_some() && !is_spot && !is_average
 }
 

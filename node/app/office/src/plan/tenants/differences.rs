@@ -49,7 +49,7 @@ pub(super) fn find(
     park: Park<'_>,
     sources: &mut dyn Sources,
 ) -> Result<(), Refusal> {
-    let billed_from = park.registry.billing.as_ref().map_or(LATEST, |it| it.from);
+    let billed_from = park.billed_from().unwrap_or(LATEST);
     let plan = &mut work.plan;
     let mut finder = Finder {
         lines,

@@ -96,7 +96,7 @@ fn changes_from(start: &Start, park: Park<'_>) -> DeliveryInterval {
         None => start.next_open.minus(1).last_of_month(offset).next(),
     };
     let first = moment::of_month(LocalMonth::of(within, offset), offset).map_or(within, |it| it.0);
-    first.max(park.registry.billing.as_ref().map_or(first, |it| it.from))
+    first.max(park.billed_from().unwrap_or(first))
 }
 
 impl Planner<'_> {

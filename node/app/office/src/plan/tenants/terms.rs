@@ -240,11 +240,7 @@ pub(super) fn plan_balances(
     };
     work.plan.opening_totals = (!work.balances.is_empty()).then(|| (sum(-1), sum(1)));
 
-    let has_closed = park
-        .registry
-        .billing
-        .as_ref()
-        .is_some_and(|it| it.from < start.unclosed);
+    let has_closed = park.billed_from().is_some_and(|from| from < start.unclosed);
     for (&id, &(line, balance)) in &work.balances {
         let account = park.name(id).and_then(|_| sources.account(id));
         let Some(action) = payment::opening_balance((id, balance), account.as_ref(), park) else {

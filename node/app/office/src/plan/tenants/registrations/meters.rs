@@ -14,6 +14,7 @@ use wattle_reports::bands::Bands;
 use wattle_reports::labels::{meter_name, point_name};
 
 use super::Plan;
+use crate::plan::derive::tariff_at;
 use crate::plan::tenancy::LATEST;
 use crate::plan::tenants::columns::{Key, Line, Windows};
 use crate::plan::tenants::rating_of_stated;
@@ -81,11 +82,7 @@ pub(in super::super) fn tariff_windows(
     at: DeliveryInterval,
     registry: &Registry,
 ) -> Option<Vec<BandWindow>> {
-    let versions = registry
-        .tariffs
-        .iter()
-        .filter(|row| row.id == id && row.from <= at);
-    let windows = Bands::of(versions.max_by_key(|row| row.from)?, registry).windows();
+    let windows = Bands::of(tariff_at(id, at, registry)?, registry).windows();
     windows.filter(|all| !all.is_empty())
 }
 
