@@ -250,3 +250,16 @@ pub trait Records {
     /// Tries an action before anyone signs it, if there is a copy of the ledger to try it on.
     fn rehearse(&mut self, role: Role, action: &Action) -> Result<(), Rejection>;
 }
+
+impl dyn Records + '_ {
+    /// A month, if it is closed.
+    pub(crate) fn closed_month(&self, month: LocalMonth) -> Option<ClosedMonth> {
+        let mut months = self.closed_months().into_iter();
+        months.find(|closed| closed.month == month)
+    }
+
+    /// The first interval of the oldest month that is not closed.
+    pub(crate) fn first_unclosed(&self) -> Option<DeliveryInterval> {
+        Some(self.billing()?.months.first()?.first)
+    }
+}

@@ -185,10 +185,7 @@ pub fn correction(
     watts: u32,
     records: &dyn Records,
 ) -> Option<Correction> {
-    let closed = records
-        .closed_months()
-        .into_iter()
-        .find(|it| it.month == month)?;
+    let closed = records.closed_month(month)?;
     Some(Correction::new(
         closed.first,
         Some(month),

@@ -188,9 +188,7 @@ fn checked<'a>(
         )
     })?;
 
-    let open = records
-        .billing()
-        .and_then(|it| Some(it.months.first()?.first));
+    let open = records.first_unclosed();
     if open.is_none_or(|open| from < open) {
         return Err(Refusal::new(
             tr!(

@@ -93,10 +93,7 @@ impl UtilityBillRequest {
 
     /// The correction that settles a closed month at this bill.
     pub fn correction(&self, records: &dyn Records) -> Option<Correction> {
-        let closed = records
-            .closed_months()
-            .into_iter()
-            .find(|it| it.month == self.month)?;
+        let closed = records.closed_month(self.month)?;
         let late = LateBill {
             month: self.month,
             bill: self.bill.clone(),
@@ -226,13 +223,7 @@ pub fn recorded(
 ) -> Option<UtilityBill> {
     match status.months.iter().find(|it| it.month == month) {
         Some(unclosed) => unclosed.utility_bill.clone(),
-        None => {
-            records
-                .closed_months()
-                .into_iter()
-                .find(|it| it.month == month)?
-                .bill
-        }
+        None => records.closed_month(month)?.bill,
     }
 }
 

@@ -218,11 +218,7 @@ impl Examiner<'_> {
 
     pub(super) fn utility_bill(&mut self, month: LocalMonth, bill: &UtilityBill) {
         self.affects(self.start_of(month), Impact::Addition);
-        let closed = self
-            .records
-            .closed_months()
-            .into_iter()
-            .find(|it| it.month == month);
+        let closed = self.records.closed_month(month);
         if let Some(old) = closed
             .and_then(|it| it.bill)
             .filter(|it| it.amount != bill.amount)
@@ -277,17 +273,8 @@ impl Examiner<'_> {
 
     pub(super) fn utility_reversal(&mut self, month: LocalMonth) {
         self.affects(self.start_of(month), Impact::Replacement);
-        let open = self
-            .records
-            .billing()
-            .unwrap_or_default()
-            .months
-            .into_iter();
-        let closed = self.records.closed_months().into_iter();
-        let mut all = open
-            .map(|it| (it.month, it.utility_bill))
-            .chain(closed.map(|it| (it.month, it.bill)));
-        let Some(old) = all.find(|it| it.0 == month).and_then(|it| it.1) else {
+        let status = self.records.billing().unwrap_or_default();
+        let Some(old) = utility_bill::recorded(month, &status, self.records) else {
             return;
         };
         let lines = crate::plan::utility_lines::recorded(month, self.park);

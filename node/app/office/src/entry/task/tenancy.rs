@@ -78,11 +78,7 @@ pub(super) fn move_out(task: Task<'_>) -> FormOrChooser {
                 .into());
         };
 
-        let open = task
-            .records
-            .billing()
-            .and_then(|it| Some(it.months.first()?.first))
-            .unwrap_or_default();
+        let open = task.records.first_unclosed().unwrap_or_default();
         let successor = form.optional("successor", |it| it.parse().map_err(|_| tr!("Choose…")))?;
         let mut plan = tenancy::move_out(point, from, open, successor.map(ParticipantId), park);
         closing::add(&meters, from, form, task, &mut plan)?;

@@ -76,10 +76,7 @@ impl Row {
 
 /// One row for each meter of each tenant who is billed in an open month or later.
 pub fn current(park: Park<'_>, records: &dyn Records, customers: &[Customer]) -> Sheet {
-    let open = records
-        .billing()
-        .and_then(|it| Some(it.months.first()?.first))
-        .unwrap_or(park.now);
+    let open = records.first_unclosed().unwrap_or(park.now);
 
     let mut rows = Vec::new();
     for meter in &park.registry.boundary {
