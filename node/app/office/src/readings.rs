@@ -18,11 +18,11 @@ use wattle_client::api::{InstalledMeter, MeterRegisters};
 use wattle_files::{ReadOptions, Series, Side, Values};
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::limits::READING_AGE_INTERVALS_MAX;
-use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::{MeterId, Ratio};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
+use crate::plan::history::without_bands;
 use crate::plan::reading_rule::recorded_at;
 use crate::{Park, Period};
 pub use billing::Events;
@@ -283,12 +283,9 @@ impl<'a> Import<'a> {
         let bands = match self.accumulated(history) {
             Some(accumulated) => {
                 // As hand readings, they yield to what a device reports later.
+                let registers = accumulated.registers.iter();
                 file.reads
-                    .extend(accumulated.registers.iter().map(|read| BillingRead {
-                        interval: read.interval,
-                        register: read.register,
-                        bands: None,
-                    }));
+                    .extend(registers.map(|read| without_bands(read.interval, read.register)));
                 accumulated.bands
             }
             None => {

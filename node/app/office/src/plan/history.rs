@@ -7,6 +7,7 @@ use wattle_formats::event::Reading;
 use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::{MeterId, MeterKind, Ratio};
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 use wattle_words::shown;
 
@@ -72,10 +73,7 @@ pub(super) fn spread_energies(
             continue;
         }
 
-        let ratio = segment.map_or(Ratio::ONE, |counted| Ratio {
-            numerator: counted.numerator,
-            denominator: counted.denominator,
-        });
+        let ratio = segment.map_or(Ratio::ONE, segment_ratio);
         // A reset or a new meter starts with a register of its own.
         let restarted = segment.filter(|it| it.from == first);
         let opening = restarted.map_or(before.register, |it| it.start);
@@ -308,10 +306,7 @@ impl History {
             .iter()
             .rfind(|it| it.from <= at)
             .or(segments.first());
-        segment.map_or(Ratio::ONE, |counted| Ratio {
-            numerator: counted.numerator,
-            denominator: counted.denominator,
-        })
+        segment.map_or(Ratio::ONE, segment_ratio)
     }
 
     pub(crate) fn before(&self, at: DeliveryInterval) -> Option<BillingRead> {
@@ -331,4 +326,35 @@ impl History {
     pub(crate) fn recorded(&self, at: DeliveryInterval) -> Option<BillingRead> {
         self.before(at.next()).filter(|it| it.interval == at)
     }
+}
+
+/// A register as a read without time-of-use bands.
+pub(crate) fn without_bands(interval: DeliveryInterval, register: WattHours) -> BillingRead {
+    BillingRead {
+        interval,
+        register,
+        bands: None,
+    }
+}
+
+/// The transformer ratio with which a segment counts.
+pub(crate) fn segment_ratio(segment: &RegisterSegment) -> Ratio {
+    Ratio {
+        numerator: segment.numerator,
+        denominator: segment.denominator,
+    }
+}
+
+/// Two ratios' numerators over a common denominator.
+pub(crate) fn cross_products(a: Ratio, b: Ratio) -> (i128, i128) {
+    (
+        i128::from(a.numerator) * i128::from(b.denominator),
+        i128::from(b.numerator) * i128::from(a.denominator),
+    )
+}
+
+/// Whether two ratios have the same value, as 400/5 and 80 do.
+pub(crate) fn is_same_ratio(a: Ratio, b: Ratio) -> bool {
+    let (first, second) = cross_products(a, b);
+    first == second
 }

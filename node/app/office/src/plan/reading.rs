@@ -15,6 +15,7 @@ use wattle_words::shown;
 use super::history::{History, total};
 use super::reading_rule::recorded_at;
 use super::{Doubt, DoubtCode, Plan, Refusal, demand};
+use crate::plan::history::without_bands;
 use crate::readings::Converted;
 use crate::readings::demand::{DemandRegister, Status};
 use crate::{Park, Records, directory};
@@ -230,11 +231,7 @@ pub(crate) fn was_removed(
     park: Park<'_>,
     records: &mut dyn Records,
 ) -> bool {
-    let impossible = Action::SubmitBillingReads(vec![BillingRead {
-        interval,
-        register: WattHours(1 << 52),
-        bands: None,
-    }]);
+    let impossible = Action::SubmitBillingReads(vec![without_bands(interval, WattHours(1 << 52))]);
     park.registry.billing.is_some()
         && records.rehearse(Role::Meter(meter), &impossible) == Err(Rejection::ReadingRevised)
 }

@@ -7,6 +7,7 @@ use wattle_market::units::WattHours;
 
 use super::plan::RegisterHistory;
 use super::{Cause, Problem};
+use crate::plan::history::is_same_ratio;
 
 /// Stops at a wrong ratio or previous reading. `can_amend` is true under the billing rules.
 pub fn check(
@@ -30,7 +31,9 @@ pub fn check(
 
     for ratio in ratios {
         match (series.stated_multiplier(), ratio) {
-            (Some(stated), Some(ratio)) if !is_equal(stated, ratio) && !options.ignore_ratio => {
+            (Some(stated), Some(ratio))
+                if !is_same_ratio(stated, ratio) && !options.ignore_ratio =>
+            {
                 return Err(Problem::new(
                     tr!(
                         "the file gives meter {0} multiplier {1}, but its registered transformer \
@@ -49,7 +52,7 @@ pub fn check(
             (None, Some(ratio))
                 if (is_energy || series.totals.is_some())
                     && options.side.is_none()
-                    && !is_equal(ratio, Ratio::ONE) =>
+                    && !is_same_ratio(ratio, Ratio::ONE) =>
             {
                 return Err(Problem::new(
                     tr!(
@@ -105,11 +108,6 @@ pub fn check(
         ));
     }
     Ok(())
-}
-
-fn is_equal(a: Ratio, b: Ratio) -> bool {
-    u64::from(a.numerator) * u64::from(b.denominator)
-        == u64::from(b.numerator) * u64::from(a.denominator)
 }
 
 /// Whether values start just above a recorded register and never fall.

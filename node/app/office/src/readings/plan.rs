@@ -10,6 +10,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
+use crate::plan::history::segment_ratio;
+
 /// A meter's recorded registers, together with those that are signed but not recorded yet.
 #[derive(Debug)]
 pub struct RegisterHistory {
@@ -95,10 +97,7 @@ impl RegisterHistory {
             .segments
             .iter()
             .rfind(|segment| segment.from <= interval);
-        let ratio = segment.map(|own| Ratio {
-            numerator: own.numerator,
-            denominator: own.denominator,
-        });
+        let ratio = segment.map(segment_ratio);
         ratio.or(self.adds_up.then_some(Ratio::ONE))
     }
 

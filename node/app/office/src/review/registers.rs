@@ -14,7 +14,9 @@ use wattle_words::shown;
 
 use super::statement::{Readings, Restart, Statement};
 use super::{ABSENT, Examiner, Impact};
-use crate::plan::history::{DOUBTFUL_FACTOR, History, meter_doubt, total, wrong_factor};
+use crate::plan::history::{
+    DOUBTFUL_FACTOR, History, cross_products, meter_doubt, total, without_bands, wrong_factor,
+};
 use crate::plan::reading::opening_doubt;
 use crate::plan::reading_rule::{has_periodic_meters, lead, since_reading_day};
 use crate::plan::{Doubt, DoubtCode, Usage};
@@ -131,11 +133,8 @@ impl Examiner<'_> {
         );
         let rule = self.park.registry.reading_rule(at);
         let is_reading_day = rule.is_some_and(|rule| rule.closing_day(at, offset) == at);
-        if end == at.last_of_month(offset).next()
-            && !is_reading_day
-            && !self.plan.notes.contains(&note)
-        {
-            self.plan.notes.push(note);
+        if end == at.last_of_month(offset).next() && !is_reading_day {
+            self.note(note);
         }
     }
 
@@ -556,22 +555,6 @@ impl Examiner<'_> {
         });
         self.raise(named);
     }
-}
-
-fn without_bands(interval: DeliveryInterval, register: WattHours) -> BillingRead {
-    BillingRead {
-        interval,
-        register,
-        bands: None,
-    }
-}
-
-/// Two numbers whose quotient is that of the ratios.
-fn cross_products(a: Ratio, b: Ratio) -> (i128, i128) {
-    (
-        i128::from(a.numerator) * i128::from(b.denominator),
-        i128::from(b.numerator) * i128::from(a.denominator),
-    )
 }
 
 /// A setup as labeled values.

@@ -10,6 +10,7 @@ use wattle_words::shown;
 
 use super::Answers;
 use super::case::{Case, Offer};
+use crate::plan::history::is_same_ratio;
 use crate::plan::tenancy::LATEST;
 use crate::plan::tenants::DIRECT_W;
 use crate::plan::{Doubt, DoubtCode, Plan, derive, meter_change};
@@ -93,11 +94,7 @@ pub(super) fn change_ratio(
     new: Ratio,
     park: Park<'_>,
 ) -> Vec<Action> {
-    let differs = |installed: &&InstalledMeter| {
-        let old = installed.ratio(from);
-        u64::from(new.numerator) * u64::from(old.denominator)
-            != u64::from(old.numerator) * u64::from(new.denominator)
-    };
+    let differs = |installed: &&InstalledMeter| !is_same_ratio(new, installed.ratio(from));
     let reason = tr!("the transformer ratio of a gateway's meter");
     let changed = park.installed(meter).filter(differs).into_iter();
     let all = changed.flat_map(|it| derive::restated(it, from, &reason, |own| own.ratio = new));

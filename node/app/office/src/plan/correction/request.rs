@@ -169,9 +169,7 @@ impl Request {
     /// Takes a plan's notes, and the doubts that no review of a single input repeats.
     pub(super) fn keep_remarks(&mut self, plan: &mut Plan) {
         for note in plan.notes.drain(..) {
-            if !self.preview.notes.contains(&note) {
-                self.preview.notes.push(note);
-            }
+            self.preview.note(note);
         }
         for doubt in plan.doubts.drain(..) {
             if !self.preview.doubts.contains(&doubt)

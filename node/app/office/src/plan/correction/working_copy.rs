@@ -141,11 +141,7 @@ impl WorkingCopy {
     }
 
     pub(super) fn park(&self) -> Park<'_> {
-        Park {
-            genesis: self.rehearsal.ledger().genesis(),
-            registry: &self.registry,
-            now: DeliveryInterval::containing(self.state().clock().time),
-        }
+        Park::of(self.rehearsal.ledger(), &self.registry)
     }
 
     pub(super) fn records(&self) -> LedgerRecords<'_> {

@@ -2,9 +2,7 @@
 
 use wattle_client::api::ChangedField as Field;
 use wattle_formats::event::{Action, Reading};
-use wattle_formats::metering::{
-    BillingRead, MeterValues, MeteringChange, MeteringCorrection, Revision,
-};
+use wattle_formats::metering::{MeterValues, MeteringChange, MeteringCorrection, Revision};
 use wattle_formats::registration::{Meter, MeterId, Ratio, Role};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
@@ -12,23 +10,14 @@ use wattle_state::ledger::Ledger;
 use wattle_words::shown;
 
 use super::{ChangeLog, Subject};
+use crate::plan::history::total;
 
 fn kwh(energy: WattHours) -> Option<String> {
     Some(shown::short_kwh(energy.0.into()))
 }
 
 fn ratio_text(ratio: Ratio) -> Option<String> {
-    Some(match ratio.denominator {
-        1 => ratio.numerator.to_string(),
-        denominator => format!("{}/{denominator}", ratio.numerator),
-    })
-}
-
-fn total_of(read: &BillingRead) -> Reading {
-    Reading {
-        interval: read.interval,
-        register: read.register,
-    }
+    Some(wattle_files::ratio_text(ratio))
 }
 
 fn accepted<'a, T>(items: &'a [T], outcome: &'a [u16]) -> impl Iterator<Item = &'a T> {
@@ -218,7 +207,7 @@ impl ChangeLog {
 
         let old = self.register(meter, first.minus(1)).and_then(kwh);
         let readings = match values {
-            MeterValues::Reads(all) => Vec::from_iter(accepted(all, outcome).map(total_of)),
+            MeterValues::Reads(all) => Vec::from_iter(accepted(all, outcome).map(total)),
             MeterValues::Registers(all) => {
                 Vec::from_iter(accepted(all, outcome).max_by_key(|it| it.interval).copied())
             }
@@ -273,7 +262,7 @@ impl ChangeLog {
 
     fn revise(&mut self, revision: &Revision) {
         let subject = Subject::Meter(revision.meter);
-        let reads = revision.reads.iter().map(total_of);
+        let reads = revision.reads.iter().map(total);
         let readings = Vec::from_iter(reads.chain(revision.registers.iter().copied()));
         if let [reading] = readings[..]
             && revision.first == revision.last
