@@ -87,14 +87,7 @@ pub(crate) fn restated(
         .into_iter()
         .chain(later.filter(|start| *start > from));
     let amendment = |from| {
-        let mut amendment = Amendment {
-            meter: meter.meter,
-            from,
-            ratio: meter.ratio(from),
-            rated_w: meter.rated_w,
-            setup: meter.setup(from),
-            reason: reason.to_owned(),
-        };
+        let mut amendment = unchanged(meter, from, reason);
         change(&mut amendment);
         amendment
     };
@@ -163,4 +156,16 @@ fn seller(park: Park<'_>, records: &dyn Records) -> Option<Derived> {
         text: tr!("the supplier's legal details are published to the tenants"),
         actions: vec![Record::of_seller(&party)],
     })
+}
+
+/// An amendment that restates a meter's attributes in an interval, for the caller to change.
+pub(crate) fn unchanged(meter: &InstalledMeter, from: DeliveryInterval, reason: &str) -> Amendment {
+    Amendment {
+        meter: meter.meter,
+        from,
+        ratio: meter.ratio(from),
+        rated_w: meter.rated_w,
+        setup: meter.setup(from),
+        reason: reason.to_owned(),
+    }
 }

@@ -7,7 +7,7 @@ use wattle_formats::browser::unowned_key;
 use wattle_formats::event::Action;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::lease::Lease;
-use wattle_formats::metering::{Amendment, BANDS, BillingRead, MeterSetup};
+use wattle_formats::metering::{BANDS, BillingRead, MeterSetup};
 use wattle_formats::record::FeedInPrice;
 use wattle_formats::registration::{Meter, MeterId, MeterKind, Metering, Point, Ratio};
 use wattle_market::interval::DeliveryInterval;
@@ -22,6 +22,7 @@ use super::tenancy::{LATEST, reading_reminder};
 use super::tenants::next_id;
 use super::{Plan, Refusal, demand, plant_terms};
 use crate::directory::kind_of;
+use crate::plan::derive::unchanged;
 use crate::{Park, Records, directory, values};
 
 /// Where the plant is connected.
@@ -481,19 +482,10 @@ impl Succession<'_> {
         for meter in all.filter(|it| it.setup(from).parent == Some(old)) {
             let label = directory::label(meter.meter, from, self.park);
             self.plan.show(tr!("Keeps sub-meter"), label);
-            self.plan
-                .actions
-                .push(Action::AmendMeter(Box::new(Amendment {
-                    meter: meter.meter,
-                    from,
-                    ratio: meter.ratio(from),
-                    rated_w: meter.rated_w,
-                    setup: MeterSetup {
-                        parent: Some(new),
-                        ..meter.setup(from)
-                    },
-                    reason: tr!("the parent meter became a two-way meter"),
-                })));
+            let reason = tr!("the parent meter became a two-way meter");
+            let mut amendment = Box::new(unchanged(meter, from, &reason));
+            amendment.setup.parent = Some(new);
+            self.plan.actions.push(Action::AmendMeter(amendment));
         }
     }
 

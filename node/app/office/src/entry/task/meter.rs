@@ -16,6 +16,7 @@ use super::{FormOrChooser, Task, reason_input, refusal_message};
 use crate::directory;
 use crate::entry::{Form, Input, InputKind, kw, kwh, rejected, text};
 use crate::plan::correction::{self, Correction};
+use crate::plan::derive::unchanged;
 use crate::plan::history::History;
 use crate::plan::meter_change::{self, MeterChange};
 use crate::plan::reading::{self, ReadingRequest};
@@ -217,12 +218,8 @@ pub(super) fn ratio(task: Task<'_>) -> FormOrChooser {
         }
 
         let amendment = Amendment {
-            meter,
-            from,
             ratio,
-            rated_w: installed.rated_w,
-            setup: installed.setup(from),
-            reason: form.required("reason", text)?,
+            ..unchanged(installed, from, &form.required("reason", text)?)
         };
         let demands = demand::after_amendment(&amendment, park, task.records);
         plan.actions.extend(

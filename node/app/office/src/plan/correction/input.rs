@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use wattle_formats::billing::UtilityBill;
 use wattle_formats::event::Action;
-use wattle_formats::metering::{Amendment, BandWindow, BillingRead, LoadProfile, Revision};
+use wattle_formats::metering::{BandWindow, BillingRead, LoadProfile, Revision};
 use wattle_formats::registration::{MeterId, Participant, Point, Ratio, TariffId};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -13,6 +13,7 @@ use wattle_market::units::Money;
 
 use super::RecordedActions;
 use crate::Park;
+use crate::plan::derive::unchanged;
 use crate::plan::lease::{LeaseChange, LeasePlanner};
 use crate::plan::prices::Prices;
 use crate::plan::reading_rule::{closable_month, recorded_at};
@@ -260,14 +261,7 @@ impl Correction {
         let amendment = |meter| {
             let installed = park.installed(meter).ok_or(Rejection::UnknownMeter)?;
             let from = from.max(installed.setups.first().map_or(from, |it| it.0));
-            Ok::<_, Refusal>(Box::new(Amendment {
-                meter,
-                from,
-                ratio: installed.ratio(from),
-                rated_w: installed.rated_w,
-                setup: installed.setup(from),
-                reason: reason.clone(),
-            }))
+            Ok::<_, Refusal>(Box::new(unchanged(installed, from, &reason)))
         };
 
         let action = match self.input.clone() {

@@ -7,12 +7,10 @@ use wattle_state::ledger::Ledger;
 
 use super::request::Request;
 use super::working_copy::WorkingCopy;
-use super::{Correction, Input, Pricing};
+use super::{Correction, Input};
 use crate::plan::{Plan, Refusal};
 
 type OpenMonths = (Option<DeliveryInterval>, Plan);
-
-impl Pricing {}
 
 impl Request {
     /// A rejection becomes the plan's obstacle, because the treasurer may still issue the notes.

@@ -210,12 +210,8 @@ fn follow(
         let is_new = hours(&setup.windows) != previous.map_or(own, |it| hours(it));
         if is_new || is_stated && previous.is_some() {
             all.push(Amendment {
-                meter: meter.meter,
-                from,
-                ratio: meter.ratio(from),
-                rated_w: meter.rated_w,
                 setup,
-                reason: tr!("the tariff's hours changed"),
+                ..super::unchanged(meter, from, &tr!("the tariff's hours changed"))
             });
         }
     }

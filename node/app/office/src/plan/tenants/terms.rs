@@ -66,14 +66,8 @@ pub(super) fn plan_details(
         }
 
         if *party != old {
-            let texts = [
-                &party.legal_name,
-                &party.tax_id,
-                &party.address,
-                &party.bank,
-                &party.bank_account,
-            ];
-            let texts = texts.into_iter().filter(|it| !it.is_empty()).cloned();
+            let texts = TEXTS.map(|(_, field)| field(&mut party).clone());
+            let texts = texts.into_iter().filter(|it| !it.is_empty());
             let days = party.payment_days.map(|days| tr!("due in {} days", days));
             let all = Vec::from_iter(texts.chain(days)).join(" ");
             work.plan.planned.push(PlannedStep {

@@ -1,6 +1,7 @@
 //! Changes to tenancies, prices and tenants' details.
 
 use wattle_client::api::ChangedField as Field;
+use wattle_client::api::RegisteredTariff;
 use wattle_formats::billing::Party;
 use wattle_formats::event::Action;
 use wattle_formats::lease::{Lease, NO_END};
@@ -13,6 +14,7 @@ use wattle_state::ledger::Ledger;
 use wattle_words::{moment, shown};
 
 use super::{ChangeLog, Subject};
+use crate::plan::prices::registered;
 
 /// The start of a value that has one version.
 const ALWAYS: DeliveryInterval = DeliveryInterval(0);
@@ -41,29 +43,10 @@ impl ChangeLog {
             }
             &Action::EndPoint { point, from } => self.end_point(point, from, offset),
             &Action::SetLease { point, from, lease } => self.set_lease(point, from, lease, ledger),
-            Action::SetTariff {
-                tariff,
-                from,
-                prices,
-            } => {
-                self.set_prices(
-                    *tariff,
-                    *from,
-                    price_range(prices.price_min(), prices.price_max()),
-                    ledger,
-                );
-            }
-            Action::SetCalendarTariff {
-                tariff,
-                from,
-                prices,
-            } => {
-                self.set_prices(
-                    *tariff,
-                    *from,
-                    price_range(prices.price_min(), prices.price_max()),
-                    ledger,
-                );
+            Action::SetTariff { .. } | Action::SetCalendarTariff { .. } => {
+                if let Some(version) = registered(action) {
+                    self.set_prices(version, ledger);
+                }
             }
             Action::SetBillingTerms { from, terms } => {
                 let old = self.value(Subject::Park, Field::LossUplift, *from);
@@ -187,15 +170,17 @@ impl ChangeLog {
 
     /// A month's new prices are routine. Other prices for the same start replace them, unless they
     /// follow the utility's average price.
-    fn set_prices(
-        &mut self,
-        tariff: TariffId,
-        from: DeliveryInterval,
-        new: Option<String>,
-        ledger: &Ledger,
-    ) {
-        let subject = Subject::Tariff(tariff);
-        let old = self.prices(tariff, from, ledger);
+    fn set_prices(&mut self, version: RegisteredTariff, ledger: &Ledger) {
+        let new = match version.by_calendar {
+            Some(prices) => price_range(prices.price_min(), prices.price_max()),
+            None => version
+                .prices
+                .and_then(|prices| price_range(prices.price_min(), prices.price_max())),
+        };
+
+        let from = version.from;
+        let subject = Subject::Tariff(version.id);
+        let old = self.prices(version.id, from, ledger);
         let replaced = self.store(subject, Field::Prices, from, new.clone());
 
         // A new tariff changes no bill until a lease names it.
