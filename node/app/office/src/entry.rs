@@ -18,9 +18,10 @@ use crate::plan::payment::PaymentRequest;
 use crate::plan::utility_bill::UtilityBillRequest;
 use tr::tr;
 use wattle_formats::event::Action;
+use wattle_formats::metering::BANDS;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
-use wattle_market::units::Money;
+use wattle_market::units::{Money, WattHours};
 use wattle_words::amount::{kw, kwh};
 use wattle_words::language::translated;
 use wattle_words::{amount, shown};
@@ -131,6 +132,15 @@ impl Form {
     fn is_ticked(&self, name: &str) -> Option<bool> {
         let input = self.inputs.iter().find(|it| it.name == name)?;
         Some(!input.value.is_empty())
+    }
+
+    /// The time-of-use registers in the fields whose names start with `prefix`.
+    fn bands(&self, prefix: &str) -> Result<[Option<WattHours>; BANDS], String> {
+        let mut registers = [None; BANDS];
+        for (band, register) in registers.iter_mut().enumerate() {
+            *register = self.optional(&format!("{prefix}{band}"), amount::kwh)?;
+        }
+        Ok(registers)
     }
 
     fn required<T>(

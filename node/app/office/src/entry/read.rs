@@ -195,9 +195,7 @@ impl<'a> MeterRead<'a> {
             .then(|| form.required("register", kwh))
             .transpose()?;
         let mut request = ReadingRequest::new(self.meter.id, time, register);
-        for (band, register) in request.bands.iter_mut().enumerate() {
-            *register = form.optional(&format!("band{band}"), kwh)?;
-        }
+        request.bands = form.bands("band")?;
         request.set_demand(form.optional("demand", crate::values::demand_register)?);
         (request.is_correction, request.reason) = (is_correction, form.optional("reason", text)?);
         let plan = reading::enter(&request, self.park, records).map_err(|it| it.page_text())?;

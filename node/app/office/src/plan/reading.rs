@@ -66,8 +66,7 @@ impl ReadingRequest {
     }
 
     pub(crate) fn read(&self, register: WattHours) -> BillingRead {
-        let has_bands = self.bands.iter().any(Option::is_some);
-        let bands = has_bands.then(|| self.bands.map(Option::unwrap_or_default));
+        let bands = stated_bands(self.bands);
         BillingRead {
             interval: self.time.minus(1),
             register,
@@ -327,4 +326,9 @@ fn add_demand(
         }
     }
     Ok(())
+}
+
+/// All time-of-use registers if any is stated. The others are zero.
+pub(crate) fn stated_bands(bands: [Option<WattHours>; BANDS]) -> Option<[WattHours; BANDS]> {
+    (bands != [None; BANDS]).then(|| bands.map(Option::unwrap_or_default))
 }

@@ -10,6 +10,7 @@ use wattle_market::units::WattHours;
 
 use super::{Cause, Problem};
 use crate::Period;
+use crate::plan::reading::stated_bands;
 
 /// The values of one series.
 #[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -106,10 +107,7 @@ pub fn convert(
             };
             all.energies.push(IntervalEnergy { interval, energy });
         } else if read.is_some() || meter.setup(interval).periodic {
-            let bands = read
-                .map(|read| read.bands)
-                .filter(|bands| bands.iter().any(Option::is_some));
-            let bands = bands.map(|bands| bands.map(Option::unwrap_or_default));
+            let bands = read.and_then(|read| stated_bands(read.bands));
             all.reads.push(BillingRead {
                 interval,
                 register,

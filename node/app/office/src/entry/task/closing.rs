@@ -4,7 +4,7 @@ use tr::tr;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::DeliveryInterval;
 
-use super::meter::{band_inputs, typed_bands};
+use super::meter::band_inputs;
 use super::{Task, refusal_message};
 use crate::entry::{Form, Input, InputKind, kwh};
 use crate::plan::reading::{self, ReadingRequest};
@@ -47,9 +47,7 @@ pub(super) fn requests(
             return Err(tr!("{} is in the future", park.time(at)));
         }
         let mut request = ReadingRequest::new(*meter, at, Some(register));
-        for (band, register) in typed_bands(&format!("band{meter}-"), form)? {
-            request.bands[band] = Some(register);
-        }
+        request.bands = form.bands(&format!("band{meter}-"))?;
         request
             .set_demand(form.optional(&format!("demand{meter}"), crate::values::demand_register)?);
         all.push(request);

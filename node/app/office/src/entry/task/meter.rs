@@ -14,14 +14,14 @@ use wattle_words::{moment, shown};
 
 use super::{FormOrChooser, Task, reason_input, refusal_message};
 use crate::directory;
-use crate::entry::{Form, Input, InputKind, kw, kwh, rejected, text};
+use crate::entry::{Input, InputKind, kw, kwh, rejected, text};
 use crate::plan::correction::{self, Correction};
 use crate::plan::derive::unchanged;
 use crate::plan::history::History;
 use crate::plan::meter_change::{self, MeterChange};
-use crate::plan::reading::{self, ReadingRequest};
+use crate::plan::reading::{self, ReadingRequest, stated_bands};
 use crate::plan::{Plan, demand, tenancy};
-use crate::values::{self, all_bands};
+use crate::values;
 
 pub(super) fn handover(task: Task<'_>) -> FormOrChooser {
     let (mut form, meter) = task.about_meter(tr!("Hand over a meter"))?;
@@ -100,12 +100,8 @@ pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
 
     task.finish(form, inputs, |form, task| {
         let at = form.required("at", |it| park.interval(it))?;
-        let registers = |name| {
-            Ok::<_, String>((
-                form.required(name, kwh)?,
-                all_bands(&typed_bands(name, form)?),
-            ))
-        };
+        let registers =
+            |name| Ok::<_, String>((form.required(name, kwh)?, stated_bands(form.bands(name)?)));
         let key = form.optional("key", |text| {
             text.parse::<PublicKey>()
                 .map_err(|_| tr!("expected 64 hexadecimal digits"))
@@ -247,9 +243,7 @@ pub(super) fn reading(task: Task<'_>) -> FormOrChooser {
         let at = form.required("at", |it| park.interval(it))?;
         let register = form.required("register", kwh)?;
         let mut request = ReadingRequest::new(meter, at, Some(register));
-        for (band, register) in typed_bands("band", form)? {
-            request.bands[band] = Some(register);
-        }
+        request.bands = form.bands("band")?;
 
         let correction = Correction::of_reading(meter, request.read(register), park);
         task.correction(
@@ -323,15 +317,4 @@ pub(super) fn band_inputs(
         )
         .optional()
     })
-}
-
-pub(super) fn typed_bands(prefix: &str, form: &Form) -> Result<Vec<(usize, WattHours)>, String> {
-    let one = |band| {
-        Some(
-            form.optional(&format!("{prefix}{band}"), kwh)
-                .transpose()?
-                .map(|it| (band, it)),
-        )
-    };
-    (0..BANDS).filter_map(one).collect()
 }
