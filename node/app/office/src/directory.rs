@@ -9,6 +9,7 @@ use wattle_formats::event::Reading;
 use wattle_formats::registration::{MeterId, MeterKind, Metering, ParticipantId, Point};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
+use wattle_market::units::WattHours;
 use wattle_reports::labels::building_name;
 use wattle_words::moment::of_month;
 
@@ -237,4 +238,12 @@ pub(crate) fn recorded_details(id: ParticipantId, records: &dyn Records) -> Opti
 /// What a meter measures, if it is registered.
 pub(crate) fn kind_of(meter: MeterId, park: Park<'_>) -> Option<MeterKind> {
     devices(park).find_map(|(id, kind, _)| (id == meter).then_some(kind))
+}
+
+/// A meter's first interval, and the register with which it was registered.
+pub(crate) fn installation(id: MeterId, park: Park<'_>) -> Option<(DeliveryInterval, WattHours)> {
+    let own = park.registry.meters.iter().find(|meter| meter.id == id);
+    let main = park.registry.boundary.iter().find(|meter| meter.id == id);
+    let own = own.map(|meter| (meter.from, meter.register));
+    own.or(main.map(|meter| (meter.from, meter.register)))
 }

@@ -138,7 +138,7 @@ impl Form {
     fn bands(&self, prefix: &str) -> Result<[Option<WattHours>; BANDS], String> {
         let mut registers = [None; BANDS];
         for (band, register) in registers.iter_mut().enumerate() {
-            *register = self.optional(&format!("{prefix}{band}"), amount::kwh)?;
+            *register = self.optional(&format!("{prefix}{band}"), kwh)?;
         }
         Ok(registers)
     }

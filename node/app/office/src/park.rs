@@ -11,7 +11,8 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::lease::Lease;
 use wattle_formats::metering::MeterSetup;
-use wattle_formats::registration::{MeterId, ParticipantId, Point, Ratio, Role};
+use wattle_formats::record::AveragePrice;
+use wattle_formats::registration::{MeterId, ParticipantId, Point, Ratio, Role, TariffId};
 use wattle_formats::rejection::Rejection;
 use wattle_market::capacity::CapacityPrices;
 use wattle_market::grid_bill::GridTerms;
@@ -140,6 +141,11 @@ impl<'a> Park<'a> {
             .map_or(&[], |leases| &leases.versions)
     }
 
+    /// The latest formula of a tariff, if it follows the utility's average price.
+    pub(crate) fn average(self, tariff: TariffId) -> Option<AveragePrice> {
+        self.registry.leases()?.average(tariff)
+    }
+
     /// The first interval under the billing rules.
     pub(crate) fn billed_from(self) -> Option<DeliveryInterval> {
         Some(self.registry.billing.as_ref()?.from)
@@ -170,12 +176,7 @@ impl<'a> Park<'a> {
 
     /// A meter's attributes under the billing rules.
     pub fn installed(self, meter: MeterId) -> Option<&'a InstalledMeter> {
-        self.registry
-            .billing
-            .as_ref()?
-            .meters
-            .iter()
-            .find(|known| known.meter == meter)
+        installed(self.registry, meter)
     }
 }
 
@@ -262,4 +263,10 @@ impl dyn Records + '_ {
     pub(crate) fn first_unclosed(&self) -> Option<DeliveryInterval> {
         Some(self.billing()?.months.first()?.first)
     }
+}
+
+/// [`Park::installed`] for callers that have only a registry.
+pub(crate) fn installed(registry: &Registry, meter: MeterId) -> Option<&InstalledMeter> {
+    let mut meters = registry.billing.as_ref()?.meters.iter();
+    meters.find(|known| known.meter == meter)
 }

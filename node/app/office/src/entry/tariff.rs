@@ -60,7 +60,7 @@ pub(crate) fn of_park(
         holders.entry(lease.tariff).or_default().insert(*point);
     }
     all.retain(|id, _| {
-        let is_average = registry.leases().and_then(|it| it.average(*id)).is_some();
+        let is_average = park.average(*id).is_some();
         let is_own = holders.get(id).is_some_and(|it| it.len() == 1)
             && fixed_price(*id, registry, at).is_some()
             && points().all(|it| it.tariff != *id);

@@ -345,7 +345,7 @@ pub(crate) fn segment_ratio(segment: &RegisterSegment) -> Ratio {
     }
 }
 
-/// Two ratios' numerators over a common denominator.
+/// Two numbers whose quotient is that of the ratios.
 pub(crate) fn cross_products(a: Ratio, b: Ratio) -> (i128, i128) {
     (
         i128::from(a.numerator) * i128::from(b.denominator),

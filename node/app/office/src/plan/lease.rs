@@ -238,7 +238,7 @@ impl<'a> LeasePlanner<'a> {
     ) -> Lease {
         let registry = self.park.registry;
         let old = registry.lease(point, from);
-        let formula = registry.leases().and_then(|it| it.average(old.tariff));
+        let formula = self.park.average(old.tariff);
         // A lease that pays the capacity charge keeps doing so if only its fee or rating changes.
         let becomes_inclusive =
             change.pricing.is_some() || change.demand_price.or(old.demand_price) == Some(0);

@@ -299,9 +299,6 @@ fn sole_point<'a>(
             }
         })
     });
-    let consumes = registry
-        .meters
-        .iter()
-        .any(|it| it.id == meter.meter && !it.kind.is_credit());
+    let consumes = kind(meter.meter).is_some_and(|kind| !kind.is_credit());
     point(registry, id).filter(|_| consumes && !is_shared)
 }

@@ -57,7 +57,7 @@ impl Notices {
         let outlook = Outlook {
             state: copy.state(),
             month,
-            registry: park.registry,
+            park,
             is_share_measured: proposal.is_share_measured || status.approved,
         };
         let withheld = outlook.withheld();
@@ -96,7 +96,7 @@ fn without_rule() -> Refusal {
 struct Outlook<'a> {
     state: &'a State,
     month: &'a DraftMonth,
-    registry: &'a Registry,
+    park: Park<'a>,
     is_share_measured: bool,
 }
 
@@ -112,7 +112,7 @@ impl Outlook<'_> {
     }
 
     fn withheld(&self) -> BTreeMap<ParticipantId, String> {
-        let rule = self.registry.sharing_rule(self.month.status.month);
+        let rule = self.park.registry.sharing_rule(self.month.status.month);
         let is_share_open =
             rule.is_some_and(|it| it.is_on()) && !(self.is_share_measured && self.is_round_read());
 
@@ -140,7 +140,8 @@ impl Outlook<'_> {
             .iter()
             .any(|it| matches!(it.kind, LineKind::PoolBought | LineKind::PoolSold));
         let bears_share = |point| {
-            self.registry
+            self.park
+                .registry
                 .lease(point, self.month.status.last)
                 .loss_bp
                 .is_none()
@@ -184,20 +185,16 @@ impl Outlook<'_> {
 
     fn awaits_prices(&self, point: &Point) -> bool {
         let last = self.month.status.last;
-        let tariff = self.registry.lease(point, last).tariff;
+        let tariff = self.park.registry.lease(point, last).tariff;
         let follows_utility = self.state.registry.billing_terms_at(last).average.is_some()
-            || self
-                .registry
-                .leases()
-                .is_some_and(|it| it.average(tariff).is_some())
+            || self.park.average(tariff).is_some()
             || self.state.months.grid().terms_at(last).is_some()
-            || self
-                .registry
-                .capacity
-                .as_ref()
-                .is_some_and(|it| it.at(last).is_some());
+            || self.park.capacity_prices(last).is_some();
         let awaits_bill = tariff == wattle_defaults::park::TARIFF
-            && self.registry.awaits_utility_prices(self.month.status.month);
+            && self
+                .park
+                .registry
+                .awaits_utility_prices(self.month.status.month);
         let is_recorded = self.month.status.utility_bill.is_some();
         follows_utility && !is_recorded
             || awaits_bill
@@ -206,10 +203,16 @@ impl Outlook<'_> {
 
     fn depends_on_neighbors(&self, row: &BilledMeter) -> bool {
         let status = &self.month.status;
-        let mut sellers = self.registry.meters.iter().filter(|it| it.kind.is_credit());
+        let mut sellers = self
+            .park
+            .registry
+            .meters
+            .iter()
+            .filter(|it| it.kind.is_credit());
         let has_sellers = sellers.any(|it| self.state.instruction(it.point, row.last).enrolled);
         let bears_deduction = row.kind.is_credit()
             && self
+                .park
                 .registry
                 .reading_rule(status.last)
                 .is_some_and(|it| it.pool == HandReadPool::Unbounded);

@@ -291,7 +291,7 @@ impl Examiner<'_> {
             Action::Record(record) => record.average_price().filter(|it| it.tariff == id),
             _ => None,
         });
-        let formula = registry.leases().and_then(|it| it.average(id));
+        let formula = self.park.average(id);
         if let Some(formula) = records.chain(formula).next() {
             return leases::average(formula.uplift_bp);
         }

@@ -69,10 +69,7 @@ pub(crate) struct MissingOpening {
 
 /// The first interval of a meter's billing.
 pub(crate) fn start_of(meter: MeterId, park: Park<'_>) -> Option<DeliveryInterval> {
-    let own = park.registry.meters.iter().map(|own| (own.id, own.from));
-    let main = park.registry.boundary.iter();
-    let mut all = own.chain(main.map(|main| (main.id, main.from)));
-    all.find(|(id, _)| *id == meter).map(|(_, from)| from)
+    directory::installation(meter, park).map(|(from, _)| from)
 }
 
 pub(super) fn missing_opening(

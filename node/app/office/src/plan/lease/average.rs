@@ -131,7 +131,7 @@ pub(crate) fn formula_price(
     bill: (LocalMonth, &UtilityBill, Money),
     park: Park<'_>,
 ) -> Option<Price> {
-    apply(park.registry.leases()?.average(tariff)?, bill, park)?.price()
+    apply(park.average(tariff)?, bill, park)?.price()
 }
 
 /// Says which average prices do not follow from the recorded utility bill.
@@ -182,7 +182,7 @@ fn formulas(month: &UnclosedMonth, park: Park<'_>) -> Vec<(AveragePrice, BTreeSe
             users.entry(tariff).or_default().insert(row.point.id);
         }
     }
-    let formula = |(tariff, points)| Some((registry.leases()?.average(tariff)?, points));
+    let formula = |(tariff, points)| Some((park.average(tariff)?, points));
     users.into_iter().filter_map(formula).collect()
 }
 

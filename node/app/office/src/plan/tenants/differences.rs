@@ -235,10 +235,7 @@ impl Finder<'_> {
     fn compare_tenancy(&mut self, wanted: Tenancy, point: &Point, rows: &[&Row]) {
         let line = &self.lines[rows[0].index];
         let park = self.park;
-        let old = self
-            .park
-            .point(point.id)
-            .map(|it| tenancy::recorded(it, park));
+        let old = park.point(point.id).map(|it| tenancy::recorded(it, park));
         let time = |at: Option<DeliveryInterval>| at.map_or(ABSENT.to_owned(), |it| park.time(it));
 
         let mut texts = Vec::new();

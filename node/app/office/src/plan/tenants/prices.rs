@@ -110,9 +110,7 @@ impl Planner<'_> {
     /// The price of a tariff that is neither the park's nor a formula's.
     fn price_of(&self, tariff: TariffId, at: DeliveryInterval) -> Option<Price> {
         let registry = self.park.registry;
-        let is_average = registry
-            .leases()
-            .is_some_and(|it| it.average(tariff).is_some());
+        let is_average = self.park.average(tariff).is_some();
         fixed_price(tariff, registry, at).filter(|_| tariff != TARIFF && !is_average)
     }
 

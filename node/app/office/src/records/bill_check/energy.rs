@@ -362,12 +362,7 @@ impl<'a> Pricer<'a> {
         let average = state
             .average_price(*first)
             .or_else(|| formula_price(tariff, bill?, self.park));
-        if average.is_none()
-            && registry
-                .leases()
-                .and_then(|it| it.average(tariff))
-                .is_some()
-        {
+        if average.is_none() && self.park.average(tariff).is_some() {
             return None;
         }
 

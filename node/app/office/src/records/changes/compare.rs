@@ -386,7 +386,7 @@ impl<'a> Comparison<'a> {
         {
             let mut change = logged.change.clone();
             let is_derived = matches!(logged.subject, Subject::Tariff(tariff)
-                if self.park.registry.leases().is_some_and(|it| it.average(tariff).is_some()));
+                if self.park.average(tariff).is_some());
             change.is_replacement &= !is_derived;
             chosen.extend((!is_derived).then(|| change.clone()));
             add_change(&mut bill.changes, change);

@@ -76,20 +76,7 @@ impl Finder<'_> {
     }
 
     fn start_of(&self, id: MeterId) -> (DeliveryInterval, WattHours) {
-        let registry = self.park.registry;
-        let own = registry
-            .meters
-            .iter()
-            .map(|it| (it.id, it.from, it.register));
-        let mut all = own.chain(
-            registry
-                .boundary
-                .iter()
-                .map(|it| (it.id, it.from, it.register)),
-        );
-        all.find(|it| it.0 == id)
-            .map(|it| (it.1, it.2))
-            .unwrap_or_default()
+        directory::installation(id, self.park).unwrap_or_default()
     }
 
     /// A meter in the wrong tenant's row has been wrong since it was assigned.

@@ -1,7 +1,7 @@
 //! The meters of a tenant list.
 
 use tr::tr;
-use wattle_client::api::{InstalledMeter, Registry};
+use wattle_client::api::Registry;
 use wattle_formats::browser::unowned_key;
 use wattle_formats::event::Action;
 use wattle_formats::metering::{Amendment, BandWindow, BillingRead, LoadProfile, MeterSetup};
@@ -14,6 +14,7 @@ use wattle_reports::bands::Bands;
 use wattle_reports::labels::{meter_name, point_name};
 
 use super::Plan;
+use crate::park::installed;
 use crate::plan::derive::tariff_at;
 use crate::plan::tenancy::LATEST;
 use crate::plan::tenants::columns::{Key, Line, Windows};
@@ -65,15 +66,6 @@ pub(super) fn rating_warnings(registry: &Registry) -> impl Iterator<Item = Strin
                 )
             })
         })
-}
-
-fn installed(registry: &Registry, id: MeterId) -> Option<&InstalledMeter> {
-    registry
-        .billing
-        .as_ref()?
-        .meters
-        .iter()
-        .find(|meter| meter.meter == id)
 }
 
 /// The time-of-use hours of a tariff, if its prices identify them.
