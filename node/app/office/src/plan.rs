@@ -295,12 +295,7 @@ pub struct Refusal {
 
 impl Refusal {
     pub(crate) fn new(what: String, remedy: String) -> Refusal {
-        Refusal {
-            what,
-            remedy: Some(remedy),
-            rule: None,
-            missing: Vec::new(),
-        }
+        Refusal::from(what).with_remedy(remedy)
     }
 
     /// What is wrong and what to do, for a page. A page has no flags, so it leaves out a remedy

@@ -24,6 +24,7 @@ use crate::plan::utility_bill::{UtilityBillRequest, facts, item_labels, late_rea
 use crate::plan::{Refusal, pass_on, utility_lines};
 use crate::{Fields, Park, Records, utility_bill};
 pub(super) use choices::waiting_choices;
+pub use lines::band_fields;
 
 /// The field names of a bill's optional items.
 const ITEMS: [&str; 3] = ["power_factor", "overrun", "exports"];
@@ -134,11 +135,6 @@ pub fn fill(
         request.pass_on = choices::of(&form, &fields, month, park)?;
     }
     Ok(())
-}
-
-/// The fields of a band's energy and price.
-pub fn band_fields(band: usize) -> [String; 2] {
-    lines::field_names(band)
 }
 
 /// A month that takes no bill from a browser can still get the lines of the one that it has.

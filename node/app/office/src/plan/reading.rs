@@ -260,7 +260,13 @@ fn correction(
         tr!("A reading was already entered for this time. To change it, give a reason.")
     })?;
     if let Some(read) = read.filter(|_| !park.has_billing_at(at)) {
-        return Ok(replace_register(meter, total(&read), reason));
+        // This is the correction of one register that every rule set accepts.
+        return Ok(Action::CorrectReading {
+            meter,
+            interval: read.interval,
+            register: read.register,
+            reason: reason.to_owned(),
+        });
     }
     let energies = old.billing.clone().unwrap_or_default().energies;
     let values = Converted {
@@ -270,20 +276,6 @@ fn correction(
     let (mut revision, _) = values.revision((at, at), old, reason);
     revision.energies = energies;
     Ok(Action::ReviseReadings(revision))
-}
-
-/// The correction of one register that every rule set accepts.
-fn replace_register(
-    meter: MeterId,
-    Reading { interval, register }: Reading,
-    reason: &str,
-) -> Action {
-    Action::CorrectReading {
-        meter,
-        interval,
-        register,
-        reason: reason.to_owned(),
-    }
 }
 
 fn add_demand(

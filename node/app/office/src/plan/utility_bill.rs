@@ -193,8 +193,9 @@ pub fn record(
         .filter(|_| recorded(month, status, records).is_some());
     plan.actions
         .extend(reason.map(|reason| reversal(month, reason)));
+    let assessed = assess(request, status, &records.closed_months(), park);
     plan.actions
-        .extend(assessment(request, status, &records.closed_months(), park).changed_items);
+        .extend(assessed.unwrap_or_default().changed_items);
     plan.actions.push(Action::RecordUtilityBill { month, bill });
 
     let unclosed = status.months.iter().find(|it| it.month == month);
@@ -227,25 +228,6 @@ pub fn recorded(
     }
 }
 
-/// Assesses a bill as if the one that it replaces were already reversed.
-fn assessment(
-    request: &UtilityBillRequest,
-    status: &BillingStatus,
-    closed: &[ClosedMonth],
-    park: Park<'_>,
-) -> Assessment {
-    let mut status = status.clone();
-    let mut closed = closed.to_vec();
-    if request.reason.is_some() {
-        status
-            .months
-            .iter_mut()
-            .for_each(|it| it.utility_bill = None);
-        closed.iter_mut().for_each(|it| it.bill = None);
-    }
-    assess(request, &status, &closed, park).unwrap_or_default()
-}
-
 /// Compares a bill with the park's meters and with the previous bill. The result has no actions.
 pub(crate) fn compare(
     request: &UtilityBillRequest,
@@ -257,7 +239,7 @@ pub(crate) fn compare(
     let bill = &request.bill;
     let closed = records.closed_months();
     let previous = closed.iter().find(|it| it.month.0 + 1 == month.0).cloned();
-    let assessed = assessment(request, status, &closed, park);
+    let assessed = assess(request, status, &closed, park).unwrap_or_default();
     let mut plan = Plan::default();
 
     // Under average-price resale, a recorded bill has already set the draft's prices.
@@ -382,8 +364,9 @@ fn is_steady(charges: i128, imported: WattHours, previous: Option<&ClosedMonth>)
     percent.is_some_and(|percent| STEADY_PERCENT.contains(&percent))
 }
 
-/// `None` if the ledger would reject the bill.
-pub(crate) fn assess(
+/// Assesses a bill as if the one that it replaces were already reversed. `None` if the ledger would
+/// reject the bill.
+fn assess(
     request: &UtilityBillRequest,
     status: &BillingStatus,
     closed: &[ClosedMonth],
@@ -391,12 +374,13 @@ pub(crate) fn assess(
 ) -> Option<Assessment> {
     let month = request.month;
     let bill = &request.bill;
+    let is_vacant = |old: &Option<UtilityBill>| old.is_none() || request.reason.is_some();
     let open = status.months.iter().find(|own| {
-        own.month == month && own.utility_bill.is_none() && own.state != MonthState::Locked
+        own.month == month && is_vacant(&own.utility_bill) && own.state != MonthState::Locked
     });
     let closed = closed
         .iter()
-        .find(|own| own.month == month && own.bill.is_none());
+        .find(|own| own.month == month && is_vacant(&own.bill));
     let (first, last) = of_month(month, park.offset())?;
     let (main, consumed) = match (open, closed) {
         _ if bill.check().is_err() || last >= park.now => return None,

@@ -44,7 +44,7 @@ pub(super) fn inputs(month: LocalMonth, last: Option<&UtilityLines>, park: Park<
     )));
     let mut all = vec![heading, hours];
     for band in 0..BANDS {
-        let [energy_name, price_name] = field_names(band);
+        let [energy_name, price_name] = band_fields(band);
         let title = bands::name(band as u8);
         let energy = lines.energies.map(|it| it[band].0).filter(|it| *it > 0);
         let price = lines.prices[band].map(|it| it.0);
@@ -105,7 +105,7 @@ pub(super) fn no_export_input(month: LocalMonth, park: Park<'_>) -> Input {
 pub(super) fn of(form: &Form, month: LocalMonth, park: Park<'_>) -> Result<UtilityLines, String> {
     let mut lines = UtilityLines::new(month);
     for band in 0..BANDS {
-        let [energy_name, price_name] = field_names(band);
+        let [energy_name, price_name] = band_fields(band);
         if let Some(energy) = form.optional(&energy_name, kwh)? {
             lines.energies.get_or_insert([WattHours::ZERO; BANDS])[band] = energy;
         }
@@ -167,6 +167,6 @@ pub(super) fn of(form: &Form, month: LocalMonth, park: Park<'_>) -> Result<Utili
 }
 
 /// The fields of a band's energy and price.
-pub(super) fn field_names(band: usize) -> [String; 2] {
+pub fn band_fields(band: usize) -> [String; 2] {
     ["kwh", "price"].map(|it| format!("{}_{it}", BAND_NAMES[band][0]))
 }
