@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use wattle_client::api::DraftMonth;
+use wattle_client::api::{DraftMonth, Invoice};
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::LocalMonth;
@@ -53,16 +53,7 @@ impl BillList {
         let fen = |amount: Money| i128::from(round_to_fen(amount.0.into()).unwrap_or(amount).0);
 
         let row = |customer: &Customer| {
-            let total = |month| {
-                Some(
-                    customer
-                        .invoices
-                        .invoices
-                        .iter()
-                        .find(|it| it.month == month)?
-                        .total(),
-                )
-            };
+            let total = |month| invoice(customer, month).map(Invoice::total);
             Some(BillRow {
                 participant: customer.id,
                 name: customer.name.clone(),
@@ -102,4 +93,10 @@ pub fn fingerprint(draft: &DraftMonth) -> Hash {
     let bills: Vec<_> = draft.bills.iter().map(|it| &it.bill).collect();
     let content = (draft.status.month, &draft.status.utility_bill, bills);
     sha256(&[&serde_json::to_vec(&content).expect("bills serialize")])
+}
+
+/// A customer's invoice for a month.
+pub(crate) fn invoice(customer: &Customer, month: LocalMonth) -> Option<&Invoice> {
+    let mut invoices = customer.invoices.invoices.iter();
+    invoices.find(|invoice| invoice.month == month)
 }

@@ -63,6 +63,7 @@ pub struct LedgerRecords<'a> {
 }
 
 /// What a node knows beyond its ledger's state.
+#[derive(Default)]
 pub struct LogInputs<'a> {
     /// The closed months.
     pub closed: &'a [ClosedMonth],
@@ -98,16 +99,7 @@ impl LogInputs<'_> {
     /// For work that reads only the state, such as finding derived actions. No review that a person
     /// sees may do without the log.
     pub fn none() -> Self {
-        LogInputs {
-            closed: &[],
-            customers: &[],
-            drafts: &[],
-            archive: None,
-            omits_effect: false,
-            statement: None,
-            drafting: Drafting::default(),
-            declarations: None,
-        }
+        LogInputs::default()
     }
 }
 

@@ -14,7 +14,7 @@ use crate::review::{self, Reviewed};
 use crate::{Fields, Park, Records};
 
 /// A form, with the reviewed plan behind [`Form::review`].
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct CheckedForm {
     /// What is shown.
     pub form: Form,
@@ -39,6 +39,7 @@ pub(super) struct LaterPart {
 }
 
 /// What a form's values ask for.
+#[derive(Default)]
 pub(super) struct Submission {
     pub(super) plan: Plan,
     /// What signs the plan, unless a page can sign it.
@@ -54,10 +55,7 @@ impl From<Plan> for Submission {
     fn from(plan: Plan) -> Submission {
         Submission {
             plan,
-            terminal_work: None,
-            is_whole: false,
-            is_edit: false,
-            later: None,
+            ..Submission::default()
         }
     }
 }
@@ -66,11 +64,7 @@ impl From<Form> for CheckedForm {
     fn from(form: Form) -> CheckedForm {
         CheckedForm {
             form,
-            reviewed: None,
-            rejection: None,
-            unchanged: Vec::new(),
-            is_whole: false,
-            later: None,
+            ..CheckedForm::default()
         }
     }
 }

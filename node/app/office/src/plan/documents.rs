@@ -203,11 +203,7 @@ impl<'a> BillSource<'a> {
         draft: Option<&Draft>,
         park: Park<'_>,
     ) -> Option<Self> {
-        let closed = customer
-            .invoices
-            .invoices
-            .iter()
-            .find(|it| it.month == month);
+        let closed = crate::bills::invoice(customer, month);
         let (invoice, draft) = closed.map(|it| (it.clone(), None)).or_else(|| {
             let (invoice, it) =
                 Provisional::of(draft?, customer, month, (park.registry, park.offset()))?;

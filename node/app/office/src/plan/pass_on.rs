@@ -6,6 +6,7 @@ mod findings;
 pub mod last_bill;
 mod prices;
 
+use strum::VariantArray;
 use tr::tr;
 use wattle_client::api::{BillingStatus, MonthState};
 use wattle_formats::event::Action;
@@ -257,7 +258,7 @@ fn show_bearers(bill: &ChosenBill<'_>, plan: &mut Plan, park: Park<'_>) {
     }
 
     let costs = bill.costs(park);
-    for bearer in Bearer::ALL {
+    for &bearer in Bearer::VARIANTS {
         let own = costs.iter().filter(|(_, own)| *own == bearer);
         let texts = Vec::from_iter(own.map(|(cost, _)| cost.text()));
         if !texts.is_empty() {

@@ -54,7 +54,7 @@ pub trait Sources {
 }
 
 /// When new points and meters start.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Start {
     /// The start of rows without a date.
     pub default: DeliveryInterval,
@@ -82,13 +82,7 @@ impl Start {
         Start {
             default,
             next_open,
-            reason: None,
-            changes_from: None,
-            stated_reason: None,
-            replace: Replace::Nothing,
-            read_mode: None,
-            unclosed: DeliveryInterval(0),
-            unlocked: DeliveryInterval(0),
+            ..Start::default()
         }
     }
 

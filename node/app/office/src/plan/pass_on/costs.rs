@@ -33,10 +33,9 @@ pub(super) enum Cost {
     LineLosses,
 }
 
-/// Who pays a cost, and through what.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// Who pays a cost, and through what. A preview lists them in this order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::VariantArray)]
 pub(super) enum Bearer {
-    Landlord,
     /// The tenants, in their prices per kWh.
     Prices,
     /// The tenants, in proportion to their kVA.
@@ -45,6 +44,7 @@ pub(super) enum Bearer {
     Shares,
     /// The tenants, through the park's own demand price or loss uplift.
     Terms,
+    Landlord,
 }
 
 impl ChosenBill<'_> {
@@ -157,14 +157,6 @@ impl Cost {
 }
 
 impl Bearer {
-    pub(super) const ALL: [Bearer; 5] = [
-        Bearer::Prices,
-        Bearer::Capacities,
-        Bearer::Shares,
-        Bearer::Terms,
-        Bearer::Landlord,
-    ];
-
     /// The label of its costs in a preview.
     pub(super) fn label(self) -> String {
         match self {

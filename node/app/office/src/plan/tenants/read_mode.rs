@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 
+use strum::{IntoStaticStr, VariantArray};
 use tr::tr;
 use wattle_formats::metering::LoadProfile;
 use wattle_formats::registration::MeterKind;
@@ -10,7 +11,8 @@ use super::columns::{Key, Line};
 use crate::values;
 
 /// The user's answer. A hand-read meter's hours of use decide its time-of-use charges.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case")]
 pub enum ReadMode {
     /// By hand, and the energy is used by day.
     DayShift,
@@ -24,12 +26,7 @@ pub enum ReadMode {
 
 impl ReadMode {
     /// All answers, the most usual first.
-    pub const ALL: &[ReadMode] = &[
-        ReadMode::DayShift,
-        ReadMode::NightShift,
-        ReadMode::Flat,
-        ReadMode::Interval,
-    ];
+    pub const ALL: &[ReadMode] = ReadMode::VARIANTS;
 
     /// The question.
     pub fn question() -> String {
@@ -38,12 +35,7 @@ impl ReadMode {
 
     /// The value of a flag or a field.
     pub fn name(self) -> &'static str {
-        match self {
-            ReadMode::DayShift => "day-shift",
-            ReadMode::NightShift => "night-shift",
-            ReadMode::Flat => "flat",
-            ReadMode::Interval => "interval",
-        }
+        self.into()
     }
 
     /// The answer in the user's language.
