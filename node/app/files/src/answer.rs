@@ -8,7 +8,8 @@ use wattle_words::shown;
 use crate::options::Unit;
 
 /// One way to resolve a question. It is displayed as the flag that gives it.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Answer {
     /// Times mark the start of each interval.
     Start,
@@ -41,6 +42,7 @@ pub enum Answer {
     /// Positive values are export.
     SignedExport,
     /// The meter measures generation.
+    #[strum(serialize = "pv")]
     Generation,
     /// The first of repeated values counts.
     First,
@@ -92,44 +94,16 @@ impl Answer {
     /// The option for [`crate::ReadOptions::add`].
     #[must_use]
     pub fn option(&self) -> String {
-        let word = match self {
-            Answer::Start => "start",
-            Answer::End => "end",
-            Answer::Energy => "energy",
-            Answer::Register => "register",
-            Answer::Daily => "daily",
-            Answer::Remaining => "remaining",
-            Answer::PerDay => "per-day",
-            Answer::PerMonth => "per-month",
-            Answer::MonthStart => "month-start",
-            Answer::MonthEnd => "month-end",
-            Answer::DayStart => "day-start",
-            Answer::Unit(unit) => unit.name(),
-            Answer::Primary => "primary",
-            Answer::Secondary => "secondary",
-            Answer::Signed => "signed",
-            Answer::SignedExport => "signed-export",
-            Answer::Generation => "pv",
-            Answer::First => "first",
-            Answer::Last => "last",
-            Answer::DayFirst => "day-first",
-            Answer::MonthFirst => "month-first",
-            Answer::DecimalPoint => "decimal-point",
-            Answer::DecimalComma => "decimal-comma",
-            Answer::Spread => "spread",
-            Answer::Spikes => "spikes",
-            Answer::IgnoreBands => "ignore-bands",
-            Answer::CachedFormulas => "cached-formulas",
-            Answer::OneMeter => "one-meter",
-            Answer::SeparateMeters => "separate-meters",
-            Answer::Column(name, role) => return format!("column:{name}={role}"),
-            Answer::Kind(cell, kind) => return format!("kind:{cell}={kind}"),
-            Answer::Only(name, value) => return format!("only:{name}={value}"),
-            Answer::Sheet(name) => return format!("sheet={name}"),
-            Answer::Skip(title) => return format!("skip={title}"),
-            Answer::Setting(name, value) => return format!("{name}={value}"),
-        };
-        word.to_owned()
+        match self {
+            Answer::Unit(unit) => unit.name().to_owned(),
+            Answer::Column(name, role) => format!("column:{name}={role}"),
+            Answer::Kind(cell, kind) => format!("kind:{cell}={kind}"),
+            Answer::Only(name, value) => format!("only:{name}={value}"),
+            Answer::Sheet(name) => format!("sheet={name}"),
+            Answer::Skip(title) => format!("skip={title}"),
+            Answer::Setting(name, value) => format!("{name}={value}"),
+            _ => <&str>::from(self).to_owned(),
+        }
     }
 
     /// Gives a role to a column that the user names.

@@ -1,6 +1,7 @@
 //! What a billing sheet's columns and rows can be.
 
 use serde::{Deserialize, Serialize};
+use strum::IntoStaticStr;
 use tr::tr;
 
 use crate::error::Reason;
@@ -8,19 +9,25 @@ use crate::options::Unit;
 use crate::records::amounts::Basis;
 
 /// What a column holds. Each role has one unit.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, IntoStaticStr,
+)]
+#[strum(serialize_all = "kebab-case")]
 pub enum SheetRole {
     /// Nothing that is imported.
     Ignore,
     /// The tenant's name, or what the meter supplies.
+    #[strum(serialize = "participant")]
     Name,
     /// The building or room.
+    #[strum(serialize = "building")]
     Room,
     /// The meter's number.
     Meter,
     /// The number or name of the meter upstream.
     Parent,
     /// The transformer ratio.
+    #[strum(serialize = "multiplier")]
     Ratio,
     /// The total register at the previous reading, in kWh.
     Previous,
@@ -35,6 +42,7 @@ pub enum SheetRole {
     /// The maximum-demand register, in kW.
     Demand,
     /// The day of the reading.
+    #[strum(serialize = "time")]
     Date,
     /// The contracted capacity in kVA, or a plant's rating in kW.
     Capacity,
@@ -109,30 +117,9 @@ impl SheetRole {
     pub fn word(self) -> &'static str {
         use SheetRole::*;
         match self {
-            Ignore => "ignore",
-            Name => "participant",
-            Room => "building",
-            Meter => "meter",
-            Parent => "parent",
-            Ratio => "multiplier",
-            Previous => "previous",
-            Register => "register",
             PreviousBand(band) => PREVIOUS_BANDS[usize::from(band) % 5],
             CurrentBand(band) => crate::words::BANDS[usize::from(band) % 5],
-            Energy => "energy",
-            Demand => "demand",
-            Date => "time",
-            Capacity => "capacity",
-            Price => "price",
-            FixedPrice => "fixed-price",
-            ServiceCharge => "service-charge",
-            Fee => "fee",
-            Amount => "amount",
-            MixedAmount => "mixed-amount",
-            EnergyAmount => "energy-amount",
-            CapacityAmount => "capacity-amount",
-            SharedAmount => "shared-amount",
-            OtherCharge => "other-charge",
+            _ => self.into(),
         }
     }
 
@@ -231,15 +218,18 @@ impl SheetRole {
 }
 
 /// What a row's meter measures.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum RowKind {
     /// A tenant's use.
     Tenant,
     /// The landlord's own use.
+    #[strum(serialize = "common")]
     CommonArea,
     /// The output of the landlord's solar plant.
     Plant,
     /// The park's import.
+    #[strum(serialize = "main")]
     MainMeter,
     /// The park's export.
     MainExport,
@@ -257,14 +247,7 @@ impl RowKind {
     /// Its word in the option `row:NAME=KIND`.
     #[must_use]
     pub fn word(self) -> &'static str {
-        match self {
-            RowKind::Tenant => "tenant",
-            RowKind::CommonArea => "common",
-            RowKind::Plant => "plant",
-            RowKind::MainMeter => "main",
-            RowKind::MainExport => "main-export",
-            RowKind::Omitted => "omitted",
-        }
+        self.into()
     }
 
     /// Its name in the user's language.
