@@ -11,7 +11,7 @@ use crate::layout::Layout;
 use crate::options::{DuplicatePolicy, ReadOptions, Stamps, Zone};
 use crate::price_error::PriceError;
 use crate::qualifier;
-use crate::quarters::to_utc;
+use crate::quarters::{shortest_gap, to_utc};
 use crate::raw::RawFile;
 use crate::source::Source;
 use crate::step::QUARTER;
@@ -163,11 +163,7 @@ fn intervals(
     } else {
         QUARTER
     };
-    let minutes = all
-        .windows(2)
-        .map(|pair| pair[1] - pair[0])
-        .min()
-        .unwrap_or(single);
+    let minutes = shortest_gap(&points).unwrap_or(single);
     if ![15, 30, 60].contains(&minutes) {
         return Err(PriceError::Distance { minutes });
     }

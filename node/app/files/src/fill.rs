@@ -55,10 +55,7 @@ pub(crate) fn fill(series: &mut Series, options: &ReadOptions, clock: &Clock) ->
     let intervals = (all.len() - readings.len()) as u64;
     let mut filled = Readings::with_capacity(all.len());
     for (at, energy) in all {
-        filled.push(
-            u32::try_from(at).expect("a file's intervals have 32 bits"),
-            energy,
-        );
+        filled.push_at(DeliveryInterval(at), energy);
     }
     series.values = Values::Energy(filled);
     let text = tr!(

@@ -46,14 +46,10 @@ impl Flag {
         text: String,
     ) -> Self {
         Self {
-            kind,
             series: Some(series),
-            line: None,
             first: Some(first),
             intervals,
-            blocks: false,
-            answers: Vec::new(),
-            text,
+            ..Flag::note(kind, text)
         }
     }
 }

@@ -17,7 +17,7 @@ mod rival_dates;
 mod times_of_day;
 
 pub(crate) use axis::period;
-pub(crate) use head::stacked;
+pub(crate) use head::{has_number, stacked};
 
 /// Rows that are examined to find the header and the content of each column.
 const SAMPLE_ROWS: usize = 80;
@@ -90,6 +90,11 @@ pub(crate) enum TimeLocation {
 }
 
 impl TimeLocation {
+    /// Whether the rows have at most a date, and no time of day.
+    pub(crate) fn is_periodic(self) -> bool {
+        matches!(self, TimeLocation::Day(_) | TimeLocation::Fixed(_))
+    }
+
     /// The columns of the date and of the time, which may be the same.
     pub(crate) fn columns(self) -> Option<[usize; 2]> {
         match self {
@@ -336,13 +341,8 @@ impl Frame {
 
     /// Whether a column only numbers the rows, as exports of data frames do.
     pub(crate) fn counts_rows(&self, column: usize) -> bool {
-        let counts_from = |first: u64| {
-            self.sample()
-                .iter()
-                .zip(first..)
-                .all(|(row, count)| row.cell(column).parse() == Ok(count))
-        };
-        self.sample().len() > 3 && (counts_from(0) || counts_from(1))
+        let cells = || self.sample().iter().map(|row| row.cell(column));
+        self.sample().len() > 3 && (counts_from(0, cells()) || counts_from(1, cells()))
     }
 
     /// A column's name in messages.
@@ -403,4 +403,10 @@ fn no_header(rows: &[Row]) -> Reason {
         ))
         .offering([Answer::setting("header", "LINE")]),
     }
+}
+
+/// Whether cells hold consecutive numbers that start at `first`.
+pub(crate) fn counts_from<'a>(first: u64, cells: impl Iterator<Item = &'a str>) -> bool {
+    let mut pairs = cells.zip(first..);
+    pairs.all(|(cell, count)| cell.parse() == Ok(count))
 }

@@ -67,7 +67,7 @@ pub(crate) fn read(text: &str, options: &ReadOptions) -> Result<RawFile, FileErr
             continue;
         };
         let kind_of = feed.type_of(&block.link);
-        let unit = unit(kind_of, options).map_err(|reason| at(first.3, reason))?;
+        let unit = unit(kind_of, options).map_err(|reason| reason.at(first.3))?;
         let is_register = match options.values {
             Some(values) => values == ValueKind::Register,
             None => matches!(kind_of.accumulation, Some(1 | 3)),
@@ -88,7 +88,7 @@ pub(crate) fn read(text: &str, options: &ReadOptions) -> Result<RawFile, FileErr
         };
         let place = raw
             .place(series, quantity, Part::Whole)
-            .map_err(|reason| at(first.3, reason))?;
+            .map_err(|reason| reason.at(first.3))?;
         for (start, duration, value, line) in &block.readings {
             let number = Decimal::from_integer(*value);
             let thousandths = number.shifted(unit.exponent() + kind_of.power_of_ten);
@@ -98,7 +98,7 @@ pub(crate) fn read(text: &str, options: &ReadOptions) -> Result<RawFile, FileErr
             let thousandths = thousandths.ok_or_else(|| {
                 let value = value.to_string();
                 let column = "value".to_owned();
-                at(*line, Reason::Enormous { column, value })
+                Reason::Enormous { column, value }.at(*line)
             })?;
             // A register is read at the end of its period, so it belongs to the period's last
             // interval.
@@ -113,7 +113,7 @@ pub(crate) fn read(text: &str, options: &ReadOptions) -> Result<RawFile, FileErr
                     value: start.to_string(),
                     problem: tr!("is not a full minute in the years 2000 to 2100"),
                 };
-                return Err(at(*line, reason));
+                return Err(reason.at(*line));
             }
             let minute = moment / 60;
             raw.note(minute, 0);
@@ -143,10 +143,6 @@ fn unit(kind: &Type, options: &ReadOptions) -> Result<Unit, Reason> {
         }
         .offering([Unit::WattHours, Unit::KilowattHours].map(Answer::Unit))),
     }
-}
-
-fn at(line: u32, reason: Reason) -> FileError {
-    reason.at(line)
 }
 
 /// The part of a link that names a `MeterReading`, such as `MeterReading/01`.
@@ -207,7 +203,7 @@ fn feed(text: &str) -> Result<Feed, FileError> {
     loop {
         let event = reader.read_event().map_err(|error| {
             let line = line_at(text, reader.error_position(), &mut lines);
-            at(line, Reason::GreenButton(error.to_string()))
+            Reason::GreenButton(error.to_string()).at(line)
         })?;
         let position = reader.buffer_position();
         match event {
@@ -219,7 +215,7 @@ fn feed(text: &str) -> Result<Feed, FileError> {
                 if path.len() == DEPTH_MAX {
                     let line = line_at(text, position, &mut lines);
                     let deep = tr!("elements are nested too deeply");
-                    return Err(at(line, Reason::GreenButton(deep)));
+                    return Err(Reason::GreenButton(deep).at(line));
                 }
                 path.push(name);
             }
@@ -316,7 +312,7 @@ impl Entry {
                     value: truncate_value(text),
                     problem: tr!("is not an integer"),
                 };
-                at(line, reason)
+                reason.at(line)
             })
         };
         let slot = match (parent, name) {
@@ -326,7 +322,7 @@ impl Entry {
             (_, "IntervalReading") => {
                 let [Some(start), duration, Some(value)] = self.reading else {
                     let missing = tr!("a reading has no start time or value");
-                    return Err(at(line, Reason::GreenButton(missing)));
+                    return Err(Reason::GreenButton(missing).at(line));
                 };
                 let reading = (start, duration.unwrap_or(900), value, self.line);
                 match self.blocks.last_mut() {

@@ -7,7 +7,7 @@ use crate::answer::Answer;
 use crate::frame::Frame;
 use crate::layout::{Layout, role_name};
 use crate::options::{ReadOptions, column_option};
-use crate::records::{self, Body, Field};
+use crate::records::{self, Field};
 use crate::source::Source;
 
 /// The data rows that a grid shows.
@@ -64,11 +64,16 @@ impl Grid {
     pub fn of_list(bytes: &[u8], fields: &[Field], options: &ReadOptions) -> Option<Grid> {
         let grid = records::with_body(bytes, fields, options, |body| {
             let roles = body.proposed_fields(fields, options)?;
-            Ok(Grid::of_body(&body, |at| {
-                roles[at].map(|it| fields[it].name)
-            }))
+            let column = |at: usize| {
+                let role =
+                    roles[at].map_or_else(|| tr!("ignored"), |field| role_name(fields[field].name));
+                let cells = body.data.iter().map(move |row| records::cell(row, at));
+                GridColumn::new(&body.headers, at, Some(role), cells)
+            };
+            let columns = (0..body.headers.len()).take(COLUMNS_MAX);
+            Ok(columns.map(column).collect())
         });
-        grid.ok()
+        grid.ok().map(|columns| Grid { columns })
     }
 
     /// The grid of a bank statement, if it has a header.
@@ -93,18 +98,6 @@ impl Grid {
         Some(Grid {
             columns: columns.collect(),
         })
-    }
-
-    fn of_body(body: &Body<'_>, field: impl Fn(usize) -> Option<&'static str>) -> Grid {
-        let column = |at| {
-            let role = field(at).map_or_else(|| tr!("ignored"), role_name);
-            let cells = body.data.iter().map(move |row| records::cell(row, at));
-            GridColumn::new(&body.headers, at, Some(role), cells)
-        };
-        let columns = (0..body.headers.len()).take(COLUMNS_MAX).map(column);
-        Grid {
-            columns: columns.collect(),
-        }
     }
 }
 

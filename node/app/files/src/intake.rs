@@ -225,13 +225,7 @@ impl Intake<'_> {
         }
         let is_number = |at: &&usize| match text(cells, **at) {
             "" => false,
-            cell => {
-                cell == UNCALCULATED
-                    || matches!(
-                        number::parse(cell, None),
-                        Ok(_) | Err(NumberError::Ambiguous)
-                    )
-            }
+            cell => cell == UNCALCULATED || crate::margin::is_number(cell),
         };
         self.unexplained
             .extend(layout.unknown.iter().filter(is_number));

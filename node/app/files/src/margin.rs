@@ -44,7 +44,7 @@ pub(crate) fn table_width(
     headed.filter(|_| is_workbook).map_or(width, |at| at + 1)
 }
 
-fn is_number(cell: &str) -> bool {
+pub(crate) fn is_number(cell: &str) -> bool {
     matches!(
         number::parse(cell, None),
         Ok(_) | Err(NumberError::Ambiguous)

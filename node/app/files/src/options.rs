@@ -291,7 +291,9 @@ pub(crate) fn offset(text: &str) -> Option<Offset> {
         None if digits.len() == 4 && digits.is_ascii() => digits.split_at(2),
         None => (digits, "0"),
     };
-    let is_number = |text: &str| (1..=2).contains(&text.len()) && text.bytes().all(is_digit);
+    let is_number = |text: &str| {
+        (1..=2).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_digit())
+    };
     if !is_number(hours) || !is_number(minutes) {
         return None;
     }
@@ -301,10 +303,6 @@ pub(crate) fn offset(text: &str) -> Option<Offset> {
         return None;
     }
     Offset::from_seconds(sign * (hours * 3_600 + minutes * 60)).ok()
-}
-
-fn is_digit(byte: u8) -> bool {
-    byte.is_ascii_digit()
 }
 
 /// Why an option is invalid.

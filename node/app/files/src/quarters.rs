@@ -105,7 +105,7 @@ pub(crate) fn series(
             series.shown_title()
         );
         let reason = Reason::Step(problem).offering([Answer::Register]);
-        return Err(at(&points[0], reason));
+        return Err(reason.at(points[0].line));
     }
     let stamps = if is_register || is_credit || quantity == Quantity::Daily {
         rules.register_stamps
@@ -245,7 +245,7 @@ fn check_changes(step: i64, points: &[Point], series: &Series) -> Result<(), Fil
                 step,
                 other
             );
-            return Err(at(&pair[0], Reason::Step(problem)));
+            return Err(Reason::Step(problem).at(pair[0].line));
         }
     }
     Ok(())
@@ -286,10 +286,9 @@ pub(crate) fn to_utc(
                 "a fixed offset such as --as zone=+01:00 if the meter stays on standard time"
             ),
         };
-        at(
-            &points[place],
-            reason.offering([Answer::setting("zone", "+01:00")]),
-        )
+        reason
+            .offering([Answer::setting("zone", "+01:00")])
+            .at(points[place].line)
     })?;
     for (point, minute) in points.iter_mut().zip(times) {
         point.minute = minute;
@@ -345,7 +344,7 @@ fn registers(
                 value: (point.value / 1_000).to_string(),
                 problem: tr!("is negative; correct the reading"),
             };
-            return Err(at(point, reason));
+            return Err(reason.at(point.line));
         }
         let interval = match stamps {
             Stamps::Start => minute / QUARTER,
@@ -397,7 +396,7 @@ fn usual_step(
     let spread = matches!(step, 30 | 60).then_some(Answer::Spread);
     let reason = Reason::Step(problem).offering(spread);
     Err(match points.first() {
-        Some(first) => at(first, reason),
+        Some(first) => reason.at(first.line),
         None => reason.into(),
     })
 }
@@ -405,15 +404,13 @@ fn usual_step(
 fn off_grid(point: &Point, step: i64) -> FileError {
     let minute = i64::from(point.minute) % QUARTER;
     let every = step.min(QUARTER);
-    at(
-        point,
-        Reason::Step(tr!(
-            "the time is {0} minute(s) past an interval boundary; align the readings \
+    Reason::Step(tr!(
+        "the time is {0} minute(s) past an interval boundary; align the readings \
              to multiples of {1} minutes",
-            minute,
-            every
-        )),
-    )
+        minute,
+        every
+    ))
+    .at(point.line)
 }
 
 fn negative(point: &Point, series: &Series, quantity: Quantity) -> FileError {
@@ -433,9 +430,7 @@ fn negative(point: &Point, series: &Series, quantity: Quantity) -> FileError {
          --as pv for generation"
     );
     let answers = [Answer::Signed, Answer::SignedExport, Answer::Generation];
-    at(point, Reason::choice(question, words).offering(answers))
-}
-
-fn at(point: &Point, reason: Reason) -> FileError {
-    reason.at(point.line)
+    Reason::choice(question, words)
+        .offering(answers)
+        .at(point.line)
 }

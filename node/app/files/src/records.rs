@@ -10,6 +10,7 @@ use tr::tr;
 
 use crate::answer::Answer;
 use crate::error::{FileError, Reason, truncate_value};
+use crate::frame::counts_from;
 use crate::layout::role_name;
 use crate::list::{self, ListRow};
 use crate::margin::{self, Margin};
@@ -579,12 +580,6 @@ fn is_unexplained<'a>(
             .count();
         start + end >= name.len().max(wanted.len()).saturating_sub(2).max(3)
     });
-    let counts_from = |first: u64| {
-        cells
-            .clone()
-            .zip(first..)
-            .all(|(cell, count)| cell.parse() == Ok(count))
-    };
     let is_data = |cell: &str| {
         let is_key = cell.len() >= 32 && cell.bytes().all(|byte| byte.is_ascii_hexdigit());
         let is_date = || {
@@ -596,8 +591,8 @@ fn is_unexplained<'a>(
             || amounts::is_qualifier(cell)
             || (has_ratio(cell) || amounts::is_amount(cell)) && !is_date()
     };
-    let is_counter =
-        (name.is_empty() || cells.clone().count() > 2) && (counts_from(0) || counts_from(1));
+    let is_counter = (name.is_empty() || cells.clone().count() > 2)
+        && (counts_from(0, cells.clone()) || counts_from(1, cells.clone()));
     is_misspelled || !words::is_annotation(header) && !is_counter && cells.clone().any(is_data)
 }
 

@@ -174,16 +174,11 @@ fn irradiance_section(rows: &[ListRow]) -> Option<String> {
             rows.len(),
         )
     })?;
-    let mut text = String::new();
-    let mut line = 1;
-    for row in rows[..2].iter().chain(section) {
-        text.extend((line..row.line).map(|_| '\n'));
-        let quoted =
-            |cell: &String| format!("\"{}\"", cell.replace("#NUM!", "").replace('"', "\"\""));
-        text += &row.cells.iter().map(quoted).collect::<Vec<_>>().join(",");
-        line = row.line;
+    let mut rows = [&rows[..2], section].concat();
+    for cell in rows.iter_mut().flat_map(|row| &mut row.cells) {
+        *cell = cell.replace("#NUM!", "");
     }
-    Some(text + "\n")
+    Some(crate::months::as_csv(rows) + "\n")
 }
 
 /// The column headed as radiation, or the only numeric one if its header names nothing else.

@@ -91,9 +91,7 @@ impl<'a> Workbook<'a> {
 /// Measures the unpacked size by decompressing every part, because the sizes that an archive
 /// declares may be false.
 fn check_parts(bytes: &[u8], most: u64) -> Result<(), FileError> {
-    let unreadable = |error: String| FileError::from(Reason::Workbook(error));
-    let mut archive =
-        ZipArchive::new(Cursor::new(bytes)).map_err(|error| unreadable(error.to_string()))?;
+    let mut archive = ZipArchive::new(Cursor::new(bytes)).map_err(broken)?;
     if archive.index_for_name("mimetype").is_some() {
         return Err(Reason::Foreign("an OpenDocument file").into());
     }
@@ -102,12 +100,10 @@ fn check_parts(bytes: &[u8], most: u64) -> Result<(), FileError> {
     }
     let mut left = most;
     for index in 0..archive.len() {
-        let part = archive
-            .by_index(index)
-            .map_err(|error| unreadable(error.to_string()))?;
+        let part = archive.by_index(index).map_err(broken)?;
         let mut part = part.take(left + 1);
         let unpacked = io::copy(&mut part, &mut io::sink());
-        let unpacked = unpacked.map_err(|error| unreadable(error.to_string()))?;
+        let unpacked = unpacked.map_err(broken)?;
         if unpacked > left {
             return Err(Reason::UnpacksTooLarge.into());
         }

@@ -66,7 +66,7 @@ fn dates(row: &Row) -> usize {
     (0..row.cells.len()).filter(|at| row.has_date(*at)).count()
 }
 
-fn has_number(row: &Row) -> bool {
+pub(crate) fn has_number(row: &Row) -> bool {
     (0..row.cells.len()).any(|at| !row.cell(at).is_empty() && row.is_number(at))
 }
 

@@ -175,10 +175,7 @@ impl Layout {
         let is_register = |total: &ValueColumn| {
             total.is_register() || options.values == Some(ValueKind::Register)
         };
-        let is_curve = !matches!(
-            self.frame.time_location,
-            TimeLocation::Day(_) | TimeLocation::Fixed(_)
-        );
+        let is_curve = !self.frame.time_location.is_periodic();
         let demand = self
             .values
             .iter()
@@ -300,10 +297,7 @@ impl Layout {
             let numeric = (0..frame.headers.len())
                 .filter(|at| frame.has_numbers(*at) && !frame.time_location.uses(*at));
             // A sheet without times of day can only hold registers.
-            let is_sheet = matches!(
-                frame.time_location,
-                TimeLocation::Day(_) | TimeLocation::Fixed(_)
-            );
+            let is_sheet = frame.time_location.is_periodic();
             let role = if is_sheet { "register" } else { "value" };
             let mut answers = Vec::from_iter(numeric.take(6).map(|at| frame.option(at, role)));
             if answers.is_empty() {

@@ -15,10 +15,7 @@ impl Layout {
     /// Gives those columns the quantity that the user chose. That precedes the choice among the
     /// columns, in which a register makes energy a mere check.
     pub(super) fn settle_quantities(&mut self, options: &ReadOptions) {
-        let is_periodic = matches!(
-            self.frame.time_location,
-            TimeLocation::Day(_) | TimeLocation::Fixed(_)
-        );
+        let is_periodic = self.frame.time_location.is_periodic();
         if !is_periodic || self.values.iter().any(|it| it.measure.is_previous) {
             return;
         }

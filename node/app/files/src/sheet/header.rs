@@ -1,7 +1,7 @@
 //! Where a billing sheet's headings are, and which of its rows describe meters.
 
 use super::proposals;
-use crate::frame::{Row, stacked};
+use crate::frame::{Row, has_number, stacked};
 use crate::grid::shortened;
 use crate::options::ReadOptions;
 use crate::words;
@@ -197,10 +197,6 @@ pub(super) fn first_lines(rows: &[Row]) -> Vec<(u64, String)> {
     };
     let first = rows.iter().take(ROWS_MAX).filter(|it| distinct(it) > 1);
     first.take(8).map(|it| (it.line, text(it))).collect()
-}
-
-fn has_number(row: &Row) -> bool {
-    (0..row.cells.len()).any(|at| !row.cell(at).is_empty() && row.is_number(at))
 }
 
 fn is_footer(row: &Row) -> bool {

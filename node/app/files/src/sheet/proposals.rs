@@ -5,7 +5,7 @@ use wattle_formats::registration::MeterKind;
 
 use super::header::Heading;
 use super::{RowKind, SheetColumn, SheetRole, SheetRow};
-use crate::frame::Row;
+use crate::frame::{Row, counts_from};
 use crate::options::{ReadOptions, Stamps};
 use crate::raw::{Part, Quantity};
 use crate::records::amounts::{Basis, are_energy_prices};
@@ -55,7 +55,7 @@ pub(super) fn roles(headings: &[Heading], rows: &[&Row]) -> Vec<Proposal> {
             })
         } else {
             let has_numbers = rows.iter().any(|it| is_quantity(it, at));
-            (!has_numbers || counts_rows(cells(at))).then_some(SheetRole::Ignore)
+            (!has_numbers || counts_from(1, cells(at))).then_some(SheetRole::Ignore)
         };
     }
     find_names(&mut roles, headings, rows);
@@ -354,12 +354,6 @@ fn number(row: &Row, at: usize) -> Option<f64> {
 fn is_quantity(row: &Row, at: usize) -> bool {
     let cell = row.cell(at);
     !cell.is_empty() && row.is_number(at) && (cell.len() < 9 || cell.contains(['.', ',']))
-}
-
-fn counts_rows<'a>(cells: impl Iterator<Item = &'a str>) -> bool {
-    cells
-        .zip(1..)
-        .all(|(cell, count)| cell.parse() == Ok(count))
 }
 
 /// The time-of-use band that is all that a cell names, as in the second row of a header.
