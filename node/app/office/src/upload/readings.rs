@@ -2,7 +2,7 @@
 
 use crate::plan::demand::DemandEntry;
 use crate::plan::{self, Doubt, DoubtCode, Plan, Usage};
-use crate::readings::meters::{Prepared, inverter_note, prepare};
+use crate::readings::meters::{inverter_note, prepare};
 use tr::tr;
 use wattle_client::api::MeterRegisters;
 use wattle_files::{ReadOptions, Series, Values};
@@ -81,13 +81,10 @@ pub fn preview(
         saved: saved.collect(),
         ..Mapping::default()
     };
-    let Prepared {
-        zeros,
-        notes,
-        inverters,
-    } = prepare(&mut file.series, &file.zeros, &mapping, park.registry);
-    file.warnings.extend(zeros.iter().map(Question::from));
-    file.how.extend(notes);
+    let prepared = prepare(&mut file.series, &file.zeros, &mapping, park.registry);
+    file.warnings
+        .extend(prepared.zeros.iter().map(Question::from));
+    file.how.extend(prepared.notes);
     let options = &options::parse(fields).unwrap_or_default();
     let mut planner = Planner {
         fields,
@@ -124,7 +121,7 @@ pub fn preview(
         }
         rows.push(row);
     }
-    rows.extend(inverters.iter().map(|(series, meter)| Row {
+    rows.extend(prepared.inverters.iter().map(|(series, meter)| Row {
         title: series.title(),
         name: name(series),
         meter: Some(*meter),

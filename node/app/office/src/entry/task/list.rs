@@ -24,7 +24,7 @@ use crate::entry::checked::Submission;
 use crate::entry::{CheckedForm, Form, Input, InputKind, kw, kwh, tariff, text};
 use crate::plan::reading_rule::RuleChange;
 use crate::plan::replacement::{self, Replace, Replacement};
-use crate::plan::tenants::{self, COLUMNS, ListPlan, ReadMode, Sources, Start};
+use crate::plan::tenants::{self, COLUMNS, ReadMode, Sources, Start};
 use crate::plan::{DoubtCode, Plan, reading, tenancy};
 use crate::{Fields, Park, Period, directory};
 
@@ -419,34 +419,26 @@ impl Task<'_> {
             let text = tr!("Rows without a date start at {}.", self.park.time(from));
             (tr!("First day"), text)
         });
-        let ListPlan {
-            planned,
-            opening,
-            balances,
-            warnings,
-            doubts,
-            differences,
-            outdated,
-            kept_since,
-            ..
-        } = list;
 
         let mut plan = Plan {
             preview: Vec::from_iter(first_day.into_iter().chain(totals)),
-            notes: warnings,
-            doubts,
+            notes: list.warnings,
+            doubts: list.doubts,
             ..Plan::default()
         };
         plan.notes
-            .extend(outdated.iter().map(|it| replacement::outdated(it)));
+            .extend(list.outdated.iter().map(|it| replacement::outdated(it)));
 
+        let planned = list.planned;
         let new_meters = planned
             .iter()
             .filter_map(|it| Some((it.line, new_meter(&it.action)?.0)));
         let new_meters = BTreeMap::from_iter(new_meters);
         let pending = Vec::from_iter(planned.iter().map(|it| it.action.clone()));
-        let (applied, skipped): (Vec<_>, Vec<_>) =
-            differences.iter().partition(|it| it.is_applied(replace));
+        let (applied, skipped): (Vec<_>, Vec<_>) = list
+            .differences
+            .iter()
+            .partition(|it| it.is_applied(replace));
         plan.notes.extend(skipped.iter().map(|skip| {
             if skip.is_outdated {
                 replacement::outdated(&skip.text)
@@ -461,7 +453,7 @@ impl Task<'_> {
         let replaced = replacement::calculate(applied, (&pending, &why), self.records)
             .map_err(refusal_message)?;
         plan.notes
-            .extend(kept_since.filter(|_| replaced.is_some()).map(|since| {
+            .extend(list.kept_since.filter(|_| replaced.is_some()).map(|since| {
                 tr!(
                     "Closed months keep the old ratios and terms. To correct them too, import \
                      the changed rows from {}, and replace all values.",
@@ -493,7 +485,7 @@ impl Task<'_> {
             }
         };
         add(&mut plan, first);
-        for (meter, read) in opening {
+        for (meter, read) in list.opening {
             let recorded = self
                 .records
                 .registers(meter, (read.interval, read.interval));
@@ -509,7 +501,7 @@ impl Task<'_> {
 
         plan.append(replaced.map(Replacement::into_plan).unwrap_or_default());
         add(&mut plan, details);
-        add(&mut plan, balances);
+        add(&mut plan, list.balances);
         if rows.len() > 1 {
             join_lines(&mut plan.preview);
         }
