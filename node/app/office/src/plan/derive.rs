@@ -15,7 +15,7 @@ use tr::tr;
 use wattle_client::api::{BillingStatus, InstalledMeter, MonthState, Registry};
 use wattle_formats::event::Action;
 use wattle_formats::metering::Amendment;
-use wattle_formats::record::Record;
+use wattle_formats::record::{DerivedEntry, Record};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 
 use super::{DoubtCode, Plan, lease, reading_rule};
@@ -168,4 +168,16 @@ pub(crate) fn unchanged(meter: &InstalledMeter, from: DeliveryInterval, reason: 
         setup: meter.setup(from),
         reason: reason.to_owned(),
     }
+}
+
+/// The actions that sign derived amendments, after the record that marks them as derived.
+pub(crate) fn amendment_actions(all: Vec<Amendment>, park: Park<'_>) -> Vec<Action> {
+    let entries = all
+        .iter()
+        .map(|it| DerivedEntry::new(it.meter, (it.from, park.offset()), None));
+    // A park without the lease rules may have nodes that know no records.
+    let entries = Vec::from_iter(entries.filter(|_| park.registry.leases().is_some()));
+    let mut actions = Record::of_derived_entries(&entries);
+    actions.extend(all.into_iter().map(|it| Action::AmendMeter(Box::new(it))));
+    actions
 }

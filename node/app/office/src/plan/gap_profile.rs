@@ -10,7 +10,6 @@ use tr::tr;
 use wattle_client::api::{DraftMonth, FlagKind, InstalledMeter, MonthState};
 use wattle_formats::event::Action;
 use wattle_formats::metering::LoadProfile;
-use wattle_formats::record::{DerivedEntry, Record};
 use wattle_formats::registration::MeterId;
 use wattle_market::calendar::DayKind;
 use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalQuarter};
@@ -277,13 +276,6 @@ fn amendment(
     let all = derive::restated(meter, from, &reason, |own| {
         own.setup.profile = Some(profile.clone())
     });
-    let entries = all
-        .iter()
-        .map(|own| DerivedEntry::new(own.meter, (own.from, park.offset()), None));
-    // A park without the lease rules may have nodes that know no records.
-    let entries = Vec::from_iter(entries.filter(|_| park.registry.leases().is_some()));
-    let mut actions = Record::of_derived_entries(&entries);
-    actions.extend(all.into_iter().map(|own| Action::AmendMeter(Box::new(own))));
 
     Some(Derived {
         month: Some(draft.status.month),
@@ -291,7 +283,7 @@ fn amendment(
             "the days on which {} has no readings take the shape of its measured days",
             directory::label(meter.meter, gap.range.first, park)
         ),
-        actions,
+        actions: derive::amendment_actions(all, park),
     })
 }
 

@@ -4,14 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tr::tr;
 use wattle_client::api::{InstalledMeter, RegisteredTariff, Registry};
-use wattle_formats::event::Action;
 use wattle_formats::metering::{Amendment, BandWindow, FLAT_BAND};
-use wattle_formats::record::{DerivedEntry, Record};
 use wattle_formats::registration::{MeterId, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_reports::bands::Bands;
 
-use super::Derived;
+use super::{Derived, amendment_actions};
 use crate::plan::prices::registered;
 use crate::{Park, directory};
 
@@ -233,16 +231,9 @@ fn derived(from: DeliveryInterval, all: Vec<Amendment>, park: Park<'_>) -> Deriv
             park.time(from)
         ),
     };
-    let entries = all
-        .iter()
-        .map(|it| DerivedEntry::new(it.meter, (it.from, park.offset()), None));
-    // A park without the lease rules may have nodes that know no records.
-    let entries = Vec::from_iter(entries.filter(|_| park.registry.leases().is_some()));
-    let mut actions = Record::of_derived_entries(&entries);
-    actions.extend(all.into_iter().map(|it| Action::AmendMeter(Box::new(it))));
     Derived {
         month: Some(LocalMonth::of(from, park.offset())),
         text,
-        actions,
+        actions: amendment_actions(all, park),
     }
 }
