@@ -29,10 +29,7 @@ pub(super) fn mismatch(
         .rev()
         .find(|it| it.from <= status.last)
         .map_or(registry.terms, |it| it.terms);
-    let has_spot_prices = registry
-        .spot
-        .as_ref()
-        .is_some_and(|it| it.at(status.last).is_some());
+    let has_spot_prices = registry.spot.iter().any(|it| it.at(status.last).is_some());
     let weighted = reconciliation.solar.as_ref().and_then(|it| it.feed_in);
     let feed_in = weighted.unwrap_or(terms.feed_in);
     if has_spot_prices || paid.0.abs_diff(feed_in.0) <= feed_in.0.unsigned_abs() / TOLERANCE_DIVISOR

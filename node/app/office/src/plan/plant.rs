@@ -222,7 +222,7 @@ fn checked<'a>(
 /// The point with a larger plant that began in the same building when this one ended.
 fn successor(id: PointId, park: Park<'_>) -> Option<PointId> {
     let points = &park.registry.points;
-    let old = points.iter().find(|it| it.point.id == id)?;
+    let old = park.point(id)?;
     let follows = |new: &&Point| {
         (new.participant, new.building) == (old.point.participant, old.point.building)
             && Some(new.from) == old.until

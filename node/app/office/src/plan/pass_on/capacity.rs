@@ -4,7 +4,7 @@ use tr::tr;
 use wattle_client::api::DraftMonth;
 use wattle_formats::event::Action;
 use wattle_formats::record::{BasicCharge, UtilityLines};
-use wattle_formats::registration::{Meter, MeterKind, Point, Ratio};
+use wattle_formats::registration::{Meter, MeterKind, Point};
 use wattle_market::capacity::CapacityPrices;
 use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
 use wattle_market::units::Price;
@@ -263,7 +263,7 @@ fn is_assumed(point: &Point, park: Park<'_>) -> bool {
     let mut sum = 0;
     for meter in meters(point, park) {
         let installed = park.installed(meter.id);
-        let carried = carried_w(installed.map_or(Ratio::ONE, |it| it.ratio(meter.from)));
+        let carried = carried_w(park.ratio(meter.id, meter.from));
         if installed.map_or(meter.rated_w, |it| it.rated_w) < carried {
             return false;
         }

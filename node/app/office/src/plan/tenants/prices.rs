@@ -32,6 +32,15 @@ struct Priced<'a> {
     price: Price,
 }
 
+impl Priced<'_> {
+    /// Describes the change from an old price to this one.
+    fn change_from(&self, old: &str) -> String {
+        let new = shown::unit_price(self.price);
+        let column = heading("energy price");
+        changed(self.line.line, column, &self.line.participant, (old, &new))
+    }
+}
+
 struct Planner<'a> {
     work: &'a mut Work,
     park: Park<'a>,
@@ -148,14 +157,7 @@ impl Planner<'_> {
         }
 
         // The month had a price of its own, which this corrects.
-        let [old, new] = [old, wanted.price].map(shown::unit_price);
-        let line = wanted.line;
-        let text = changed(
-            line.line,
-            heading("energy price"),
-            &line.participant,
-            (&old, &new),
-        );
+        let text = wanted.change_from(&shown::unit_price(old));
         let next = later.into_iter().find(|it| *it > self.from);
         let through = next.map(|it| LocalMonth::of(it.minus(1), self.park.offset()));
         let input = Input::Tariff(id, Tariff::uniform(wanted.price));
@@ -202,17 +204,10 @@ impl Planner<'_> {
             ..LeaseChange::default()
         };
         let from = self.from.max(point.from);
-        let line = wanted.line;
         let old = self
             .price_of(current, from)
             .map_or_else(|| tr!("Tariff {}", current), shown::unit_price);
-        let new = shown::unit_price(wanted.price);
-        let text = changed(
-            line.line,
-            heading("energy price"),
-            &line.participant,
-            (&old, &new),
-        );
+        let text = wanted.change_from(&old);
         let correction = Correction::new(from, None, Input::Lease(point.id, change));
         self.work.plan.differences.push(Difference {
             overwrites: from == point.from || from < self.unclosed,
