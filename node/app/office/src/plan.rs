@@ -339,10 +339,8 @@ impl From<String> for Refusal {
 impl From<Rejection> for Refusal {
     fn from(rule: Rejection) -> Refusal {
         Refusal {
-            what: translated(rule.sentence()),
-            remedy: None,
             rule: Some(rule),
-            missing: Vec::new(),
+            ..Refusal::from(translated(rule.sentence()))
         }
     }
 }

@@ -185,16 +185,14 @@ impl Outlook<'_> {
 
     fn awaits_prices(&self, point: &Point) -> bool {
         let last = self.month.status.last;
-        let tariff = self.park.registry.lease(point, last).tariff;
+        let registry = self.park.registry;
+        let tariff = registry.lease(point, last).tariff;
         let follows_utility = self.state.registry.billing_terms_at(last).average.is_some()
             || self.park.average(tariff).is_some()
             || self.state.months.grid().terms_at(last).is_some()
             || self.park.capacity_prices(last).is_some();
         let awaits_bill = tariff == wattle_defaults::park::TARIFF
-            && self
-                .park
-                .registry
-                .awaits_utility_prices(self.month.status.month);
+            && registry.awaits_utility_prices(self.month.status.month);
         let is_recorded = self.month.status.utility_bill.is_some();
         follows_utility && !is_recorded
             || awaits_bill
@@ -203,17 +201,11 @@ impl Outlook<'_> {
 
     fn depends_on_neighbors(&self, row: &BilledMeter) -> bool {
         let status = &self.month.status;
-        let mut sellers = self
-            .park
-            .registry
-            .meters
-            .iter()
-            .filter(|it| it.kind.is_credit());
+        let registry = self.park.registry;
+        let mut sellers = registry.meters.iter().filter(|it| it.kind.is_credit());
         let has_sellers = sellers.any(|it| self.state.instruction(it.point, row.last).enrolled);
         let bears_deduction = row.kind.is_credit()
-            && self
-                .park
-                .registry
+            && registry
                 .reading_rule(status.last)
                 .is_some_and(|it| it.pool == HandReadPool::Unbounded);
         let mut offers = self
