@@ -113,10 +113,7 @@ fn change_key(
                 "check the ID. If this gateway does replace the other, add --take-over {}",
                 offer.id()
             );
-            return Err(Refusal::new(
-                what.trim_end_matches(['.', '。']).to_owned(),
-                remedy,
-            ));
+            return Err(refusal(&what, remedy));
         }
         let doubt = Doubt::mistake(DoubtCode::GatewayActive, what);
         plan.doubts.push(doubt.of_meter(offer.id()));
@@ -227,4 +224,9 @@ fn kind_doubt(offer: &Offer, park: Park<'_>) -> Result<Option<Doubt>, Refusal> {
     let text = tr!("{}. That is right only for the plant's own meter.", what);
     let doubt = Doubt::mistake(DoubtCode::OtherDevice, text).of_meter(offer.id());
     Ok((offer.case != Case::Unchanged).then_some(doubt))
+}
+
+/// Refuses with a finding, whose sentence the remedy continues.
+fn refusal(finding: &str, remedy: String) -> Refusal {
+    Refusal::new(finding.trim_end_matches(['.', '。']).to_owned(), remedy)
 }

@@ -8,7 +8,7 @@ use wattle_market::units::WattHours;
 use wattle_words::shown;
 
 use super::case::{Case, Offer};
-use super::{Answers, LastRegister, setup};
+use super::{Answers, LastRegister, refusal, setup};
 use crate::plan::meter_change::{self, MeterChange};
 use crate::plan::{Doubt, DoubtCode, Plan, Refusal};
 use crate::{Park, Records};
@@ -51,10 +51,8 @@ pub(super) fn plan(
 ) -> Result<(), Refusal> {
     let meter = offer.id();
     if answers.openings.contains_key(&meter) {
-        return Err(Refusal::new(
-            finding(offer, park)
-                .trim_end_matches(['.', '。'])
-                .to_owned(),
+        return Err(refusal(
+            &finding(offer, park),
             tr!("omit --opening, and state the new first register with --start"),
         ));
     }
@@ -107,10 +105,8 @@ fn last_register(
     park: Park<'_>,
 ) -> Result<Option<WattHours>, Refusal> {
     match answers.last.get(&offer.id()) {
-        None => Err(Refusal::new(
-            finding(offer, park)
-                .trim_end_matches(['.', '。'])
-                .to_owned(),
+        None => Err(refusal(
+            &finding(offer, park),
             tr!(
                 "state the last register before that with --last {0}=ENERGY, or leave the energy \
                  since the ledger's reading unbilled with --last {0}=unknown",
