@@ -341,7 +341,7 @@ impl Frame {
 
     /// Whether a column only numbers the rows, as exports of data frames do.
     pub(crate) fn counts_rows(&self, column: usize) -> bool {
-        let cells = || self.sample().iter().map(|row| row.cell(column));
+        let cells = || self.sample().iter().map(move |row| row.cell(column));
         self.sample().len() > 3 && (counts_from(0, cells()) || counts_from(1, cells()))
     }
 

@@ -406,7 +406,7 @@ fn off_grid(point: &Point, step: i64) -> FileError {
     let every = step.min(QUARTER);
     Reason::Step(tr!(
         "the time is {0} minute(s) past an interval boundary; align the readings \
-             to multiples of {1} minutes",
+         to multiples of {1} minutes",
         minute,
         every
     ))
