@@ -73,7 +73,6 @@ fn replay(client: &Client, mut replay: Replay<'_>) -> Result<Ledger, Failure> {
         records
             .iter()
             .filter_map(signed_entry)
-            .filter(|entry| matches!(entry, Entry::Batch { .. } | Entry::Event { .. }))
             .try_for_each(|entry| replay.take(entry))?;
     }
     replay.apply_batch()?;
