@@ -331,16 +331,12 @@ mod tests {
 
     /// The line for a park of edition 8, whose nodes support these editions.
     fn line(supported: &[u32]) -> Option<String> {
-        let answer = |&node: &u32| Answer {
-            url: String::new(),
-            status: Some(Status {
-                edition: Edition { park: 8, node },
-                ..status(1)
-            }),
-            witnesses: Vec::new(),
-            error: None,
+        let answer = |&node: &u32| Status {
+            edition: Edition { park: 8, node },
+            ..status(1)
         };
-        edition_line(&Vec::from_iter(supported.iter().map(answer)))
+        let statuses = Vec::from_iter(supported.iter().map(answer));
+        edition_line(&Vec::from_iter(&statuses))
     }
 
     #[test]
