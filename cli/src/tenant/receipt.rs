@@ -139,7 +139,7 @@ fn fetch(file: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<()
         ),
         other => other.into(),
     })?;
-    let nodes = receipts::nodes(&park)?;
+    let nodes = receipts::nodes(&park.client, &park.genesis, settings)?;
     let id = park.genesis.park();
     for text in &found.receipts {
         let receipt = hex::decode(text).ok();

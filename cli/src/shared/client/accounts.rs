@@ -19,7 +19,7 @@ use wattle_reports::draft::calculated;
 use wattle_reports::invoice::Bill;
 use wattle_reports::usage::{Settled, Totals};
 
-use crate::shared::client::park::parts;
+use crate::shared::client::park::{self, parts};
 use crate::shared::terminal::failure::{Exit, Failure};
 
 /// Intervals per request, which bounds the response for participants with many points.
@@ -202,7 +202,7 @@ pub(crate) fn await_dated_draft(
     client: &Client,
     participant: ParticipantId,
     last: DeliveryInterval,
-    park: &super::park::Park<'_>,
+    park: &park::Park<'_>,
 ) -> Result<(), ClientError> {
     let minute = |time: Timestamp| time.0 / 60_000;
     if let Some(draft) = open_draft(client, Some(participant), last)?

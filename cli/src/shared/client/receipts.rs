@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use tr::tr;
+use wattle_client::Client;
 use wattle_client::Receipts;
 use wattle_client::api::RegisteredNode;
 use wattle_client::retrying;
@@ -10,7 +11,6 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::receipt::Promise;
 
-use crate::shared::client::park::Park;
 use crate::shared::files::folder;
 use crate::shared::files::settings::Settings;
 use crate::shared::terminal::failure::{Exit, Failure};
@@ -23,11 +23,15 @@ const NODES_FILE: &str = "node-keys.json";
 
 /// The founding nodes and those registered since. The latter are taken on trust from the responding
 /// node, since only an export can prove them. They are saved for [`saved_nodes`].
-pub(crate) fn nodes(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
-    let reported = park.client.park()?.nodes;
+pub(crate) fn nodes(
+    client: &Client,
+    genesis: &Genesis,
+    settings: &Settings,
+) -> Result<Vec<NodeRecord>, Failure> {
+    let reported = client.park()?.nodes;
     // With a read-only directory, the next check asks again.
-    let _ = folder::write_json(&park.settings.data_dir()?.join(NODES_FILE), &reported);
-    Ok(with_founders(&reported, &park.genesis))
+    let _ = folder::write_json(&settings.data_dir()?.join(NODES_FILE), &reported);
+    Ok(with_founders(&reported, genesis))
 }
 
 /// The last result of [`nodes`], or else the founding nodes.

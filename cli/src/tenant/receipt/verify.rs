@@ -191,7 +191,7 @@ fn check_signatures(
     let mut result = verify(&receipts::saved_nodes(&genesis, settings)?);
     if matches!(result, Err(ReceiptError::UnknownNode(_)))
         && let Ok(park) = Park::open(settings)
-        && let Ok(nodes) = receipts::nodes(&park)
+        && let Ok(nodes) = receipts::nodes(&park.client, &park.genesis, settings)
     {
         result = verify(&nodes);
     }
