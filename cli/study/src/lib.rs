@@ -5,6 +5,10 @@
 //! with the `investment`. `results` compares those accounts, and `appraisal` and `pathway` judge
 //! new equipment over whole years. For a goal, `sizing` chooses that equipment, and `plan` compares
 //! its quotes. `report` lays the results out.
+//!
+//! # What this package does not do
+//! It parses no arguments and prints nothing, which `wattle study` does. Its results are estimates,
+//! and never affect the ledger or a bill.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod accounts;
