@@ -347,6 +347,7 @@ mod tests {
             let part = |sold, bought| Part {
                 sold,
                 bought,
+                received: bought,
                 savings: 1,
                 ..Part::default()
             };
@@ -354,11 +355,8 @@ mod tests {
             let parts: Vec<_> = sales
                 .chain((0..buyers).map(|_| part(0, 60 / buyers)))
                 .collect();
-            let totals = Totals {
-                traded: Some(60),
-                ..Totals::default()
-            };
-            totals.disclose(&parts).map(|it| (it.traded, it.savings))
+            let totals = Totals::default().disclose(&parts);
+            totals.map(|it| (it.traded, it.savings))
         };
         let none = (None, None);
         let all = |savings| (Some(60), Some(savings));
