@@ -167,7 +167,7 @@ rejections! {
     233 NotContinuous "not_continuous" "Immediate orders require continuous trading, but this interval uses a call auction; place a regular order.";
     240 NoJointAuction "no_joint_auction" "There is no day-ahead auction for this day; place orders for individual intervals.";
     241 LegsInvalid "legs_invalid" "Invalid block order; list 1 to 96 intervals of the same day in chronological order.";
-    242 BundleLimitInvalid "bundle_limit_invalid" "The block order's limit amount is outside the range of possible prices; check its sign and unit (the API uses nano-yuan).";
+    242 BundleLimitInvalid "bundle_limit_invalid" "The block order's limit amount is outside the range of possible prices; check its sign and unit.";
     243 JointAuctionOver "joint_auction_over" "The day-ahead auction for this day has closed; place orders for individual intervals, or a block order for a later day.";
     244 TooManyBundles "too_many_bundles" "You already have eight block orders for this day; cancel one first.";
     245 JointAuctionFull "joint_auction_full" "The day-ahead auction has reached its limit of 64 block orders; place orders for individual intervals.";
@@ -208,7 +208,7 @@ rejections! {
     329 LeaseInvalid "lease_invalid" "Invalid lease; start it with a month or with its metering point, and use a rating above 0 W, at most 1,000 CNY/kW, a fee of at most 1,000,000 CNY and an uplift of at most 100%.";
     330 LeaseConflict "lease_conflict" "Leases cannot be combined with park-wide average pricing, nor their demand prices with a shared capacity charge; end the other one first.";
 
-    400 AmountInvalid "amount_invalid" "Invalid amount; enter more than zero and at most 10,000,000 CNY (the API uses nano-yuan).";
+    400 AmountInvalid "amount_invalid" "Invalid amount; enter more than zero and at most 10,000,000 CNY.";
     401 InsufficientFunds "insufficient_funds" "The available balance does not cover the withdrawal; withdraw less or wait for settlement.";
     // Held settlements and month closes record this sentence in a leaf, so it must not change.
     402 AccountOverflow "account_overflow" "The account cannot hold the amount.";

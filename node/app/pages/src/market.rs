@@ -254,7 +254,7 @@ pub fn outlook(next_day: &NextDayPrices, utc_offset_minutes: i16) -> Html {
         } @else {
             p.soft { (tr!("Cheapest time to use electricity: {0}, at a retail price of {1}.",
                 times(low), shown::unit_price(low))) }
-            p.soft { (tr!("Best time to reduce usage or sell: {0}, at a retail price of {1}.",
+            p.soft { (tr!("Best time to reduce usage: {0}, at a retail price of {1}.",
                 times(high), shown::unit_price(high))) }
         }
     } } }
