@@ -2,7 +2,7 @@ use crate::market::{meter_key, register};
 use crate::park::{FIRST, Node, PATIENCE, Park, participant, submit};
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
-use wattle_client::api::{EventState, Problem};
+use wattle_client::api::{EventOutcome, EventState, Problem};
 use wattle_client::{Author, ClientError, Outcome};
 use wattle_formats::edition::EDITIONS;
 use wattle_formats::event::SignedEvent;
@@ -228,6 +228,28 @@ fn clients_that_send_slowly_or_hang_up_do_not_hold_up_others() {
     submit(&client, &mut registrar, participant(3));
     assert_eq!(client.registry().unwrap().participants.len(), 3);
     drop(slow);
+}
+
+#[test]
+fn node_signs_a_receipt_unless_the_sender_declines_it() {
+    let park = Park::new(1);
+    let node = park.start(1);
+    let client = park.client(&[&node]);
+    let mut registrar = park.author(&client, &park.registrar);
+    submit(&client, &mut registrar, participant(1));
+    for (number, header, has_receipt) in [(2, "", true), (3, "Prefer: return=minimal\r\n", false)] {
+        let event = registrar.sign(participant(number), Timestamp(0));
+        let head = format!(
+            "POST /v1/events?wait_ms=9000 HTTP/1.1\r\nhost: x\r\nconnection: close\r\n{header}\
+             content-length: {}\r\n\r\n",
+            event.bytes().len()
+        );
+        let (status, body) = raw(&node, &[head.as_bytes(), event.bytes()].concat());
+        assert_eq!(status, 200, "{body}");
+        let outcome: EventOutcome = serde_json::from_str(&body).unwrap();
+        assert_eq!(outcome.first_refusal(), None);
+        assert_eq!(outcome.receipt.is_some(), has_receipt);
+    }
 }
 
 #[test]
