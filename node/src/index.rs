@@ -43,9 +43,11 @@ use wattle_formats::event::{Action, Reading, SignedEvent, event_hash};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
+use wattle_formats::receipt::orders;
 use wattle_formats::record::{Audience, Record};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
+use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
@@ -220,6 +222,16 @@ impl Index {
         to: DeliveryInterval,
     ) -> LeafCursor {
         self.find(Span::new(Kind::Lapsed, of.0, from.0, to.0))
+    }
+
+    /// The events that placed a range of orders for a point.
+    pub(crate) fn ranges(
+        &self,
+        of: PointId,
+        from: DeliveryInterval,
+        to: DeliveryInterval,
+    ) -> LeafCursor {
+        self.find(Span::new(Kind::Range, of.0, from.0, to.0))
     }
 
     /// A participant's bundles whose auction was held, by the first interval of their day.
@@ -473,6 +485,9 @@ impl Index {
                         && !self.continues(body.author, readings, &outcome)
                     {
                         self.past_read = place + 1;
+                    }
+                    if let Some(second) = orders(&body.action).nth(1) {
+                        self.put(Kind::Range, second.point.0, second.interval.0, place);
                     }
                     if outcome.contains(&0) && changes_bills(&body) {
                         self.office_changed = place + 1;

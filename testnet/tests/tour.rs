@@ -333,6 +333,9 @@ fn pages_show_what_a_roof_lost_by_selling_after_dark() {
     run(&format!("{buyer} contract accept ID"));
     run("wattle sell 400kWh --price 0.50 --at 19:00-20:00");
     run(&format!("{buyer} buy 400kWh --price 0.80 --at 19:00-20:00"));
+    run("wattle sell 80kWh --price 0.50 --at 21:00-22:00 --yes");
+    run("demo advance 21:15");
+    run("wattle cancel --all --yes");
     run("demo advance 22:00");
     run(r#"wattle sell 20kWh --price 0.50 --at "tomorrow 12:00" --yes"#);
 
@@ -344,16 +347,21 @@ fn pages_show_what_a_roof_lost_by_selling_after_dark() {
             .find(&park)
             .unwrap();
         check_chinese_pages(&session, own.as_str());
-        ["", "/trade", "/energy"].map(|path| session.page(&format!("{}{path}", own.as_str())))
+        ["", "/trade", "/energy", "/bills/2026-10"]
+            .map(|path| session.page(&format!("{}{path}", own.as_str())))
     };
-    let [home, trade, _] = pages("wattle");
+    let [home, trade, ..] = pages("wattle");
     let missing = "You sold 400.000 kWh that you did not deliver";
     assert!(home.contains(missing), "{home}");
     // The sale brought 400 kWh at 0.65, and the grid replaced them at 0.979911.
     for part in [missing, "391.96 CNY, against sales of 260.00", "-131.96"] {
         assert!(trade.contains(part), "{part}: {trade}");
     }
-    let [_, _, energy] = pages(buyer);
+    for part in ["Sell 80 kWh", "21:00–22:00", "40.000 kWh was cancelled"] {
+        assert!(trade.contains(part), "{part}: {trade}");
+    }
+    let [_, _, energy, bill] = pages(buyer);
+    assert!(bill.contains("The grid supplied 400"), "{bill}");
     let replaced = Regex::new(r"(?s)In a seller.s place.*?<b>(\d+)").unwrap();
     assert_eq!(&replaced.captures(&energy).unwrap()[1], "400");
 

@@ -158,7 +158,8 @@ pub fn deadline(action: &Action, now: Timestamp, patience_ms: u64) -> Timestamp 
     gates.min().map_or(latest, |gate| latest.min(gate))
 }
 
-fn orders(action: &Action) -> Box<dyn Iterator<Item = OrderItem> + '_> {
+/// The orders that an action places, in the order of its items.
+pub fn orders(action: &Action) -> Box<dyn Iterator<Item = OrderItem> + '_> {
     match action {
         Action::PlaceOrders(items) => Box::new(items.iter().copied()),
         Action::PlaceOrdersWith(items) | Action::PlaceImmediate(items) => {

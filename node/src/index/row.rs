@@ -49,6 +49,8 @@ pub(super) enum Kind {
     Record = 13,
     /// An order that closed without any fill, by its participant and delivery interval.
     Lapsed = 32,
+    /// An event with several orders, by the point and the delivery interval of its second.
+    Range = 33,
 }
 
 /// A key by its parts.

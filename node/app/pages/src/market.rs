@@ -94,11 +94,11 @@ pub fn auctions(all: &[Auction], utc_offset_minutes: i16) -> Html {
                 table {
                     thead { tr {
                         th { (tr!("interval start")) }
-                        th { (tr!("gate closure")) }
                         th.number { (tr!("bids, kWh")) }
                         th.number { (tr!("offers, kWh")) }
                         th.number { (tr!("indicative price")) }
                         th.number { (tr!("retail price")) }
+                        th { (tr!("gate closure")) }
                     } }
                     tbody {
                         @for auction in all { (row(auction, utc_offset_minutes)) }
@@ -118,11 +118,11 @@ fn row(auction: &Auction, offset: i16) -> Html {
     html! {
         tr {
             td { (begins) }
-            td { (closes) }
             td.number { (shown::short_kwh(sum(&book.bids).into())) }
             td.number { (shown::short_kwh(sum(&book.offers).into())) }
             td.number { (price(expected(book).0.map(rounded))) }
             td.number { (price(auction.grid)) }
+            td { (closes) }
         }
     }
 }

@@ -17,6 +17,7 @@ use wattle_client::api::{
     MeasuredInterval, OpenOrder, PoolSchedule, RegisteredPoint, Registry, SettledLine, Trade,
 };
 use wattle_formats::browser::BrowserLimits;
+use wattle_formats::event::{OrderId, OrderItem};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::registration::{ParticipantId, Point};
 use wattle_formats::supply::SupplyContract;
@@ -92,6 +93,8 @@ pub struct Market {
     pub auctions: Vec<Auction>,
     /// The tenant's recent fills. An order that lapsed is a fill of zero energy.
     pub fills: Vec<Trade>,
+    /// The items of its recent ranges of orders, including the cancelled ones.
+    pub placed: Vec<(OrderId, OrderItem)>,
     /// The settlements of the intervals in which it has sold by order.
     pub settled: Vec<SettledLine>,
     /// What each proposed contract would have changed.
@@ -108,6 +111,7 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
         mut ahead,
         auctions,
         fills,
+        placed,
         settled,
         estimates,
         surplus,
@@ -176,7 +180,7 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
                 (order::card(account, point, fields, pool, basis))
                 div.stack {
                     (open::orders(account, id, fields.text("done")))
-                    (closed::card(account, id, &fills, &settled))
+                    (closed::card(account, id, &fills, &placed, &settled))
                 }
             }
             (market::outlook(&ahead, account.offset()))

@@ -35,6 +35,38 @@ pub struct Closing<'a> {
     offset: i16,
 }
 
+/// What a departing tenant can get back.
+#[derive(Debug, Clone, Copy)]
+pub struct Refund {
+    /// The tenant's balance and unbilled charges.
+    pub position: Position,
+    /// Unconfirmed deposits and credit notes.
+    pub withheld: Money,
+}
+
+impl Refund {
+    /// The amount to pay or to refund, after the parts of a credit that have to wait.
+    pub fn figures(self) -> Vec<(String, String)> {
+        let Refund { position, withheld } = self;
+        let unposted = position.position.0 - position.refundable().0;
+        let waiting = [
+            (tr!("Held until wattle sign confirms deposits"), withheld),
+            (tr!("Refundable when the month closes"), Money(unposted)),
+        ];
+        let waiting = waiting.into_iter().filter(|row| row.1 >= Money::FEN);
+        let result = match position.position.0 {
+            owed @ ..0 => (tr!("Amount to pay"), Money(owed.saturating_neg())),
+            _ => (
+                tr!("Refundable now"),
+                position.withholding(withheld).refundable(),
+            ),
+        };
+        let rows = waiting.chain([result]);
+        rows.map(|(label, amount)| (label, shown::amount(amount)))
+            .collect()
+    }
+}
+
 impl<'a> Closing<'a> {
     /// Builds it from the participant's own draft.
     pub fn new(
@@ -90,16 +122,11 @@ impl<'a> Closing<'a> {
         });
         let mut figures = vec![(tr!("Posted balance"), shown::amount(self.position.balance))];
         figures.extend(position_figures(&self.position));
-        if self.withheld > Money::ZERO {
-            figures.push((
-                tr!("Held until deposits are confirmed"),
-                shown::amount(self.withheld),
-            ));
-        }
-        figures.push(match self.position.position.0 {
-            owed @ ..0 => (tr!("Amount to pay"), shown::money(-i128::from(owed))),
-            _ => (tr!("Refundable now"), shown::amount(self.refundable)),
-        });
+        let refund = Refund {
+            position: self.position,
+            withheld: self.withheld,
+        };
+        figures.extend(refund.figures());
         document.push(Block::Figures(figures));
         document.notes(
             self.flags
@@ -112,5 +139,28 @@ impl<'a> Closing<'a> {
         ]);
         document.signature(&name);
         document
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use wattle_market::interval::Timestamp;
+
+    use super::*;
+
+    #[test]
+    fn parts_of_a_refund_add_up_to_the_credit() {
+        let fen = |count: i64| Money(count * Money::FEN.0);
+        let position = Position {
+            participant: ParticipantId(1),
+            balance: fen(25_334),
+            unbilled: fen(-18_821),
+            position: fen(44_155),
+            calculated_ms: Timestamp(0),
+        };
+        let withheld = fen(20_000);
+        let figures = Refund { position, withheld }.figures();
+        let amounts = Vec::from_iter(figures.into_iter().map(|row| row.1));
+        assert_eq!(amounts, ["200.00 CNY", "188.21 CNY", "53.34 CNY"]);
     }
 }

@@ -111,6 +111,7 @@ async fn checklist(context: OfficeContext) -> Page {
                 .into_iter()
                 .flat_map(|it| &it.authorities);
             let first_day = FirstDay::of(context.month(), &context.accounts, context.park());
+            let derived = derive::due(context.park(), &context.records()).len();
 
             Some(
                 Checklist {
@@ -118,7 +119,7 @@ async fn checklist(context: OfficeContext) -> Page {
                     draft: &draft,
                     alerts: &alerts,
                     unconfirmed,
-                    waiting: requests + changed + context.status.pending_notes.len(),
+                    waiting: requests + changed + derived + context.status.pending_notes.len(),
                     key_expires: grants.map(|it| it.terms.expires).min(),
                     backup: backup::status(&context.api),
                     park: context.park(),

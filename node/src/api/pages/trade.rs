@@ -5,7 +5,10 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use wattle_client::api::{EventState, SettledLine};
 use wattle_formats::browser::Permission;
+use wattle_formats::entry::Entry;
+use wattle_formats::event::{OrderId, OrderItem, SignedEvent};
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
+use wattle_formats::receipt::orders;
 use wattle_formats::registration::{MarketMode, ParticipantId};
 use wattle_formats::supply::SupplyContract;
 use wattle_market::interval::{DeliveryInterval, IntervalRange};
@@ -25,11 +28,13 @@ use super::{PageContext, render_page};
 use crate::api::access::{AuthenticatedReader, Reader};
 use crate::api::event::{event_named, state_of};
 use crate::api::failure::Failure;
+use crate::api::history::indexed;
 use crate::api::market::order_books_of;
 use crate::api::park::status_of;
 use crate::api::private::{balance_of, lapsed_of, orders_of, trades_of};
 use crate::api::profile::measured;
 use crate::api::{Api, outlook, registry};
+use crate::event_loop::View;
 
 type Pairs = Query<Vec<(String, String)>>;
 
@@ -55,6 +60,7 @@ pub(super) async fn page(
     market
         .fills
         .extend(lapsed_of(&api, participant, period.into()).await?.trades);
+    market.placed = placed_ranges(&api, &account, period.into()).await?;
     let sales = market.fills.iter().filter(|fill| fill.side == Side::Sell);
     if let Some(first) = sales
         .map(|fill| fill.interval)
@@ -72,6 +78,41 @@ pub(super) async fn page(
     Ok(render_page(&api, &asked, Part::Mine, || {
         trade::render(&account, &Fields(pairs), market)
     }))
+}
+
+/// The accepted items of the tenant's ranges of orders, because a cancelled item leaves no fact.
+async fn placed_ranges(
+    api: &Api,
+    account: &Account,
+    range: IntervalRange,
+) -> Result<Vec<(OrderId, OrderItem)>, Failure> {
+    let points = Vec::from_iter(account.points.iter().map(|known| known.point.id));
+    let find = move |view: &View| {
+        let cursor = |point| view.index.ranges(point, range.first, range.last);
+        Vec::from_iter(points.into_iter().map(cursor))
+    };
+    api.read(find, |cursors, log| {
+        let mut placed = Vec::new();
+        for cursor in cursors {
+            let mut leaves = indexed(cursor.leaves())?;
+            leaves.sort_unstable();
+            for entry in log.entries(&leaves)? {
+                if let Entry::Event { signed, outcome } = entry
+                    && let Ok(body) = SignedEvent::parse_body(&signed)
+                {
+                    let ids = (0..).map(|item| OrderId {
+                        key: body.author,
+                        sequence: body.sequence,
+                        item,
+                    });
+                    let items = ids.zip(orders(&body.action)).zip(outcome);
+                    placed.extend(items.filter_map(|(item, code)| (code == 0).then_some(item)));
+                }
+            }
+        }
+        Ok(placed)
+    })
+    .await
 }
 
 /// The neighbors' offer that would save one of the tenant's points the most.

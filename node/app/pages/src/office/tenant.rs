@@ -4,9 +4,9 @@ use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{DisputeThread, RegisteredPoint};
 use wattle_formats::registration::ParticipantId;
-use wattle_market::units::Money;
 use wattle_office::{Fields, Park, directory};
 use wattle_reports::account::Customer;
+use wattle_reports::closing::Refund;
 use wattle_reports::leases::describe;
 use wattle_words::shown;
 
@@ -21,7 +21,7 @@ use crate::ui::{self, Icon, Tone};
 /// Renders the page. `devices` is the number of the tenant's linked phones and browsers.
 pub fn page(
     bills: &Bills<'_>,
-    refundable: Option<Money>,
+    refund: Option<Refund>,
     disputes: &[DisputeThread],
     devices: usize,
     fields: &Fields,
@@ -45,7 +45,7 @@ pub fn page(
         @if bills.is_pending { (pending()) }
         div.split {
             div {
-                (account(bills)) (closing(bills, refundable, park))
+                (account(bills)) (closing(bills, refund, park))
                 (contact(customer)) (invitation(id, devices))
             }
             div {
@@ -82,14 +82,13 @@ fn account(bills: &Bills<'_>) -> Html {
 }
 
 /// The last bill of a tenant who has left, and what can be refunded before its month closes.
-fn closing(bills: &Bills<'_>, refundable: Option<Money>, park: Park<'_>) -> Html {
+fn closing(bills: &Bills<'_>, refund: Option<Refund>, park: Park<'_>) -> Html {
     let id = bills.customer.id;
     let has_left = points(id, park).all(|row| row.until.is_some_and(|end| end <= park.now));
-    let refund = refundable.map(|most| (tr!("Refundable now"), shown::amount(most)));
 
     html! { @if let Some(last) = bills.months.last().filter(|_| has_left) { section #closing {
         h2 { (tr!("Move out")) }
-        (facts(refund.as_slice()))
+        (facts(&refund.map(Refund::figures).unwrap_or_default()))
         div.actions {
             a.button.secondary.small href={ (Links(id).bill(last.month)) "?format=print" } {
                 (ui::icon(Icon::Print)) (tr!("Closing statement"))

@@ -109,7 +109,7 @@ pub fn render(page: &Home<'_>) -> Content {
         (crate::alerts::tenant(&alerts.cloned().collect::<Vec<_>>()))
         @if page.traders.iter().any(is_off) { section.prompt id="enroll" {
             (icon(Icon::Trade))
-            div { h2 { (tr!("Save with automatic trading")) } }
+            div { h2 { (tr!("Automatic trading is off")) } }
             a.button href=(links.page("trade")) { (tr!("Set up")) }
         } }
     };

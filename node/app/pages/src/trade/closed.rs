@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use maud::{Html, html};
 use tr::tr;
 use wattle_client::api::{SettledLine, Trade};
+use wattle_formats::event::{OrderId, OrderItem};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
@@ -19,8 +20,13 @@ use super::order::headline;
 use super::{Account, shortfall_text};
 use crate::ui::{Tone, badge};
 
-/// The fills of one submission's items on one side. Never empty.
-struct ClosedOrder<'a>(Vec<&'a Trade>);
+/// One submission's items on one side.
+#[derive(Default)]
+struct ClosedOrder<'a> {
+    /// Never empty.
+    fills: Vec<&'a Trade>,
+    cancelled: Vec<&'a OrderItem>,
+}
 
 /// What a point sold by orders in an interval, and what became of it.
 #[derive(Default)]
@@ -35,15 +41,26 @@ pub(super) fn card(
     account: &Account,
     point: PointId,
     trades: &[Trade],
+    placed: &[(OrderId, OrderItem)],
     settled: &[SettledLine],
 ) -> Html {
-    let mut orders = BTreeMap::<_, Vec<&Trade>>::new();
+    let mut orders = BTreeMap::<_, ClosedOrder<'_>>::new();
     let mut deliveries = BTreeMap::<DeliveryInterval, Delivery>::new();
     for fill in trades.iter().filter(|fill| fill.point == point) {
-        let order = orders.entry((submission(&fill.order), fill.side as u8));
-        order.or_default().push(fill);
+        let order = orders.entry((submission(&fill.order).to_owned(), fill.side as u8));
+        order.or_default().fills.push(fill);
         if fill.side == Side::Sell && fill.filled.0 > 0 {
             deliveries.entry(fill.interval).or_default().sold_wh += i128::from(fill.filled.0);
+        }
+    }
+    let open = account.orders.iter().map(|open| &open.order);
+    let known = BTreeSet::from_iter(open.chain(trades.iter().map(|fill| &fill.order)));
+    let oldest = account.now.next_open.minus(DeliveryInterval::PER_WEEK);
+    for (id, item) in placed {
+        let id = id.to_string();
+        if item.point == point && item.interval >= oldest && !known.contains(&id) {
+            let order = orders.entry((submission(&id).to_owned(), item.side as u8));
+            order.and_modify(|order| order.cancelled.push(item));
         }
     }
     for line in settled.iter().filter(|line| line.point == point) {
@@ -52,7 +69,7 @@ pub(super) fn card(
             .and_modify(|delivery| delivery.settle(line));
     }
 
-    let mut fills = Vec::from_iter(orders.into_values().map(ClosedOrder));
+    let mut fills = Vec::from_iter(orders.into_values());
     fills.sort_by_cached_key(|order| Reverse(order.intervals().last().copied()));
     let row = |order: &ClosedOrder<'_>| order.row(account, &deliveries);
     html! { section id="fills" {
@@ -94,13 +111,15 @@ impl Delivery {
 
 impl ClosedOrder<'_> {
     fn intervals(&self) -> BTreeSet<DeliveryInterval> {
-        self.0.iter().map(|fill| fill.interval).collect()
+        let cancelled = self.cancelled.iter().map(|item| item.interval);
+        let filled = self.fills.iter().map(|fill| fill.interval);
+        filled.chain(cancelled).collect()
     }
 
     /// An item can be filled several times, and was largest before the first.
     fn ordered(&self) -> WattHours {
         let mut items = BTreeMap::<&str, i64>::new();
-        for fill in &self.0 {
+        for fill in &self.fills {
             let quantity = items.entry(&fill.order).or_default();
             *quantity = fill.ordered.0.max(*quantity);
         }
@@ -110,7 +129,7 @@ impl ClosedOrder<'_> {
     /// Its share of each interval's missing energy and of the cost.
     fn shortfall(&self, deliveries: &BTreeMap<DeliveryInterval, Delivery>) -> (WattHours, i128) {
         let (mut missing_wh, mut cost) = (0, 0);
-        for fill in self.0.iter().filter(|fill| fill.side == Side::Sell) {
+        for fill in self.fills.iter().filter(|fill| fill.side == Side::Sell) {
             if let Some(all) = deliveries.get(&fill.interval) {
                 missing_wh += all.missing_wh * i128::from(fill.filled.0) / all.sold_wh;
                 cost += all.cost * i128::from(fill.filled.0) / all.sold_wh;
@@ -120,10 +139,14 @@ impl ClosedOrder<'_> {
     }
 
     fn row(&self, account: &Account, deliveries: &BTreeMap<DeliveryInterval, Delivery>) -> Html {
-        let ordered = self.ordered();
-        let filled = WattHours(self.0.iter().map(|fill| fill.filled.0).sum());
-        let rest = WattHours(ordered.0 - filled.0);
-        let amounts = self.0.iter().map(|fill| i128::from(fill.amount.0).abs());
+        let cancelled = WattHours(self.cancelled.iter().map(|item| item.quantity.0).sum());
+        let ordered = WattHours(self.ordered().0 + cancelled.0);
+        let filled = WattHours(self.fills.iter().map(|fill| fill.filled.0).sum());
+        let rest = WattHours(ordered.0 - filled.0 - cancelled.0);
+        let amounts = self
+            .fills
+            .iter()
+            .map(|fill| i128::from(fill.amount.0).abs());
         let amount: i128 = amounts.sum();
         let (missing, cost) = self.shortfall(deliveries);
 
@@ -144,9 +167,12 @@ impl ClosedOrder<'_> {
 
         html! { li {
             div {
-                b { (headline(self.0[0].side, ordered)) }
+                b { (headline(self.fills[0].side, ordered)) }
                 span.soft { (period) }
                 @if filled.0 > 0 && rest.0 > 0 { span.soft data-filled=(filled.0) { (part) } }
+                @if cancelled.0 > 0 {
+                    span.soft { (tr!("{} was cancelled.", shown::energy(cancelled))) }
+                }
                 @if missing.0 > 0 { span data-shortfall {
                     (shortfall_text(missing)) " "
                     (tr!("That cost {0}, against sales of {1}.",

@@ -413,6 +413,7 @@ impl Bill {
             .find(|it| it.kind == LineKind::ValleyDeduction && it.amount != 0);
         all.extend(deduction.map(|it| tr!("{0}: {1}", line_name(it.kind), it.meaning())));
         all.extend(crate::trading::remark(&self.usage()).filter(|_| self.has_trades()));
+        all.extend(self.replacement_note());
         all.push(legend());
         all.extend(self.draft.map(|_| self.stage_text()));
         all

@@ -1,11 +1,13 @@
 //! What a bill takes from its days: the gain of trading and, once it is issued, the green energy
 //! and the CO₂.
 
+use tr::tr;
 use wattle_client::api::{Day, Days};
 use wattle_formats::bill::BilledMeter;
 use wattle_formats::books::{Energy, narrow};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
+use wattle_words::shown;
 
 use super::Bill;
 use crate::footprint::Footprint;
@@ -31,8 +33,24 @@ impl Bill {
 
     /// The energy on the bill's lines, by where it came from.
     pub(super) fn traded(&self) -> TradedEnergy {
-        let traded = TradedEnergy::of(self.items.iter().map(|it| (it.kind, it.energy, it.amount)));
-        self.purchases.map_or(traded, |it| traded.delivered(it))
+        let billed = self.billed();
+        self.purchases.map_or(billed, |it| billed.delivered(it))
+    }
+
+    fn billed(&self) -> TradedEnergy {
+        TradedEnergy::of(self.items.iter().map(|it| (it.kind, it.energy, it.amount)))
+    }
+
+    /// Explains why the lines bought from neighbors can exceed the energy received from them.
+    pub(super) fn replacement_note(&self) -> Option<String> {
+        let replaced_wh = self.traded().from_grid - self.billed().from_grid;
+        (replaced_wh > 0).then(|| {
+            tr!(
+                "The grid supplied {} kWh of your purchases in a seller's place, at the agreed \
+                 price.",
+                shown::short_kwh(replaced_wh)
+            )
+        })
     }
 
     /// Takes the gain, the footprint and the neighbors' deliveries from the daily totals of `wattle

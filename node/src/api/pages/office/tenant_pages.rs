@@ -6,6 +6,7 @@ use wattle_office::plan::payout;
 use wattle_pages::frame::Part;
 use wattle_pages::office::{reminders, tenant, tenants};
 use wattle_reports::alerts::Kind;
+use wattle_reports::closing::Refund;
 use wattle_state::journal::AccountId;
 
 use super::{OfficeContext, Page};
@@ -38,11 +39,11 @@ pub(super) async fn page(context: OfficeContext) -> Page {
         )
     };
     let position = account.position(balance).await?;
-    let refundable = position.map(|position| position.withholding(withheld).refundable());
+    let refund = position.map(|position| Refund { position, withheld });
     let content = || {
         tenant::page(
             &bills,
-            refundable,
+            refund,
             &disputes,
             devices,
             &context.fields,
