@@ -31,7 +31,7 @@ use wattle_words::shown;
 use wattle_words::text::printable;
 
 use crate::shared::changes::replacement;
-use crate::shared::changes::review::{Consent, Gate, derived};
+use crate::shared::changes::review::{Consent, Gate, derived, missing_key};
 use crate::shared::client::accounts;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::shared::client::records::NodeRecords;
@@ -478,7 +478,7 @@ impl Signer<'_> {
     fn dismiss(&self, month: &ComparedMonth) -> Result<(), Failure> {
         if self.park.role_of(&self.key.public())? != Role::Treasurer {
             let what = tr!("only the treasurer can dismiss this item");
-            return Err(replacement::missing_key(what, TREASURER_KEY));
+            return Err(missing_key(what, TREASURER_KEY));
         }
 
         let registry = self.client.registry()?;

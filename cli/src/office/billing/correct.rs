@@ -18,8 +18,8 @@ use wattle_office::plan::reading::{self, ReadingRequest};
 
 use super::note::{self, Office};
 use crate::shared::changes::billing_rules::rules;
-use crate::shared::changes::replacement::missing_key;
 use crate::shared::changes::review::Gate;
+use crate::shared::changes::review::missing_key;
 use crate::shared::changes::{replacement, review};
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::shared::client::records::{if_available, with_records};

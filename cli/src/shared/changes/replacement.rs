@@ -16,7 +16,7 @@ use wattle_office::plan::replacement::{self, Difference, Replace, Replacement};
 use wattle_office::plan::{Plan, note};
 use wattle_words::text::printable;
 
-use crate::shared::changes::review::{self, ConfirmedAction, Consent, Gate};
+use crate::shared::changes::review::{self, ConfirmedAction, Consent, Gate, missing_key};
 use crate::shared::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::shared::client::records::{corrections_directory, with_records};
 use crate::shared::files::folder;
@@ -188,14 +188,6 @@ impl AvailableKeys {
 
 fn is_note(action: &Action) -> bool {
     matches!(action, Action::IssueNote(_))
-}
-
-/// Refuses work that needs the key file `name`, which this computer lacks.
-pub(crate) fn missing_key(what: String, name: &str) -> Failure {
-    Failure::usage(
-        what,
-        tr!("run the command on the computer that has {}", name),
-    )
 }
 
 fn missing_office_key() -> Failure {

@@ -160,3 +160,11 @@ pub(crate) fn order_key(dry_run: bool, park: &Park<'_>) -> Result<Option<Signing
     }
     Ok(key)
 }
+
+/// Refuses work that needs the key file `name`, which this computer lacks.
+pub(crate) fn missing_key(what: String, name: &str) -> Failure {
+    Failure::usage(
+        what,
+        tr!("run the command on the computer that has {}", name),
+    )
+}

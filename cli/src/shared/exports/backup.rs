@@ -24,7 +24,6 @@ use crate::shared::terminal::failure::{Exit, Failure};
 use crate::shared::terminal::output::Output;
 use destination::Destination;
 pub(crate) use destination::{backups_in, forget_destinations};
-pub(crate) use full::signed_entry;
 use quick::Follower;
 
 pub(crate) const FOLLOW_PAUSE: Duration = Duration::from_secs(20);

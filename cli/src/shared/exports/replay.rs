@@ -1,18 +1,23 @@
 //! Finds each closed month's state at its lock: in a node's cache, or by replaying the log.
 
+use serde_json::Value;
 use tr::tr;
 use wattle_client::Client;
+use wattle_client::api::EntryRecord;
 use wattle_formats::batch::SignedHeader;
-use wattle_formats::entry::Entry;
+use wattle_formats::entry::{Dropped, Entry};
 use wattle_formats::export::Progress;
 use wattle_formats::genesis::Genesis;
+use wattle_formats::hex;
 use wattle_formats::log::tiles::{TileKind, files_of, parse_bundle};
+use wattle_formats::nodes::MemberChange;
+use wattle_formats::recovery::Request;
+use wattle_formats::registration::NodeId;
 use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_office::plan::correction::Pricing;
 use wattle_state::billing::MonthStatus;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 
-use crate::shared::exports::backup::signed_entry;
 use crate::shared::exports::verified::progress;
 use crate::shared::terminal::failure::{Exit, Failure};
 
@@ -170,4 +175,40 @@ fn damaged() -> Failure {
         tr!("the node's ledger could not be replayed"),
         tr!("try again, or use another node"),
     )
+}
+
+/// The input that a replay needs of an entry. It recomputes the fields left empty here.
+pub(crate) fn signed_entry(record: &EntryRecord) -> Option<Entry> {
+    let value = &record.value;
+    let bytes = |name: &str| hex::decode(value[name].as_str()?).ok();
+    let dropped = |item: &Value| {
+        Some(Dropped {
+            place: item["place"].as_u64()?.try_into().ok()?,
+            event: item["event"].as_str()?.parse().ok()?,
+        })
+    };
+    Some(match record.kind.as_str() {
+        "batch" => Entry::Batch {
+            header: bytes("header")?,
+            dropped: value["dropped"]
+                .as_array()?
+                .iter()
+                .map(dropped)
+                .collect::<Option<_>>()?,
+        },
+        "event" => Entry::Event {
+            signed: bytes("signed")?,
+            outcome: Vec::new(),
+        },
+        "voters" => Entry::Voters {
+            change: MemberChange {
+                node: NodeId(value["change"]["node"].as_u64()?),
+                standing: serde_json::from_value(value["change"]["standing"].clone()).ok()?,
+            },
+            voters: Vec::new(),
+            learners: Vec::new(),
+        },
+        "recovery" => Entry::Recovery(Box::new(Request::from_file(&bytes("signed")?)?)),
+        _ => return None,
+    })
 }

@@ -15,7 +15,7 @@ use wattle_words::terminal;
 use wattle_words::text::printable;
 
 use super::{Consent, remedy, warn};
-use crate::shared::changes::replacement::missing_key;
+use crate::shared::changes::review::missing_key;
 use crate::shared::client::park::{Park, REGISTRAR_KEY, RecordedEvent};
 use crate::shared::client::records::NodeRecords;
 use crate::shared::terminal::doubts::Yes;

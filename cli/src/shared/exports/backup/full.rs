@@ -4,22 +4,16 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
-use serde_json::Value;
 use tr::tr;
-use wattle_client::api::EntryRecord;
 use wattle_client::export::tail::{self, Tail};
 use wattle_client::retrying;
 use wattle_client::{Client, export};
 use wattle_formats::batch::SignedHeader;
-use wattle_formats::entry::{Dropped, Entry};
+use wattle_formats::entry::Entry;
 use wattle_formats::export::{Entries, Source as _, unsealed};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::{Hash, sha256};
-use wattle_formats::hex;
 use wattle_formats::log::Policy;
-use wattle_formats::nodes::MemberChange;
-use wattle_formats::recovery::Request;
-use wattle_formats::registration::NodeId;
 use wattle_state::ledger::{Ledger, begins_batch};
 use wattle_verify::recovery::Lineage;
 use wattle_verify::{Verified, content};
@@ -28,6 +22,7 @@ use wattle_words::terminal::line;
 use super::generations::unsealed_entries;
 use super::position::Position;
 use crate::shared::client::park::Park;
+use crate::shared::exports::replay::signed_entry;
 use crate::shared::exports::verified;
 use crate::shared::files::folder;
 use crate::shared::terminal::failure::{Exit, Failure};
@@ -330,40 +325,4 @@ fn save_unsealed(client: &Client, out: &Path, mut ledger: Ledger) -> Result<Ledg
     }
     Tail::replace(out, first, leaves).map_err(|error| Failure::file("write", out, &error))?;
     Ok(ledger)
-}
-
-/// The input that a replay needs of an entry. It recomputes the fields left empty here.
-pub(crate) fn signed_entry(record: &EntryRecord) -> Option<Entry> {
-    let value = &record.value;
-    let bytes = |name: &str| hex::decode(value[name].as_str()?).ok();
-    let dropped = |item: &Value| {
-        Some(Dropped {
-            place: item["place"].as_u64()?.try_into().ok()?,
-            event: item["event"].as_str()?.parse().ok()?,
-        })
-    };
-    Some(match record.kind.as_str() {
-        "batch" => Entry::Batch {
-            header: bytes("header")?,
-            dropped: value["dropped"]
-                .as_array()?
-                .iter()
-                .map(dropped)
-                .collect::<Option<_>>()?,
-        },
-        "event" => Entry::Event {
-            signed: bytes("signed")?,
-            outcome: Vec::new(),
-        },
-        "voters" => Entry::Voters {
-            change: MemberChange {
-                node: NodeId(value["change"]["node"].as_u64()?),
-                standing: serde_json::from_value(value["change"]["standing"].clone()).ok()?,
-            },
-            voters: Vec::new(),
-            learners: Vec::new(),
-        },
-        "recovery" => Entry::Recovery(Box::new(Request::from_file(&bytes("signed")?)?)),
-        _ => return None,
-    })
 }
