@@ -335,7 +335,7 @@ fn pages_show_what_a_roof_lost_by_selling_after_dark() {
     run(&format!("{buyer} buy 400kWh --price 0.80 --at 19:00-20:00"));
     run("wattle sell 80kWh --price 0.50 --at 21:00-22:00 --yes");
     run("demo advance 21:15");
-    run("wattle cancel --all --yes");
+    run("wattle cancel --all");
     run("demo advance 22:00");
     run(r#"wattle sell 20kWh --price 0.50 --at "tomorrow 12:00" --yes"#);
 
