@@ -29,6 +29,7 @@ use wattle_pages::frame::{Content, Part};
 use wattle_pages::office::draft::Drafted;
 use wattle_reports::account::Customer;
 use wattle_state::ledger::Ledger;
+use wattle_words::language::within;
 
 use super::Page;
 use crate::api::access::{AuthenticatedReader, Reader};
@@ -290,7 +291,7 @@ impl OfficeContext {
         self.deadline.lift();
         self.drafted = draft::months_at(&self.api, self.ledger.size());
 
-        calculate(move || work(&self)).await?
+        calculate(move || within(self.asked.language, || work(&self))).await?
     }
 
     /// Renders a page, unless its subject does not exist.
