@@ -137,11 +137,14 @@ test("double taps, other tabs and lost responses submit each order once", async 
 
 test("cancelling from a stale page says what became of the order", async () => {
   const page = await phone();
-  await page.goto(review(6));
-  await submit(page, SIGN);
+  for (const quantity of [6, 7]) {
+    await page.goto(review(quantity));
+    await submit(page, SIGN);
+  }
   const other = await page.context().newPage();
+  other.on("dialog", (dialog) => dialog.accept());
   await other.goto(TRADE);
-  await submit(other, "#orders li button.secondary >> nth=0");
+  await submit(other, "#orders .card-head button");
   await other.close();
   await submit(page, "#orders li button.secondary >> nth=0");
   assert.match(await page.textContent("#orders [role=status]"), /已部分或全部结束/);
