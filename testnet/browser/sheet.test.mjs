@@ -223,7 +223,7 @@ test("a row without a name is asked about, and one click bills the sheet's own c
   await follow("[data-import] button");
 
   await page.waitForSelector("[data-fee]");
-  assert.match(await page.textContent("#comparison"), /任何能访问节点的人/);
+  assert.doesNotMatch(await page.textContent("#comparison"), /任何能访问节点的人/);
   await check(page, "sheet-fee");
   await follow("[data-fee]");
   await page.waitForSelector("#preview:not([inert]) [data-continues]");
