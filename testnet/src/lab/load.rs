@@ -299,7 +299,8 @@ async fn send(
 ) -> anyhow::Result<Vec<u64>> {
     let mut connection = Connection::open(&url).await?;
     if !settings.with_receipts {
-        connection.add_header(NO_RECEIPT);
+        let (name, value) = NO_RECEIPT;
+        connection.add_header(name, value);
     }
     let mut latencies = Vec::new();
     for event in events {

@@ -195,12 +195,12 @@ pub(super) fn unanswered_problem(url: &str, error: &ClientError) -> Problem {
         ClientError::Unreachable { tried } if !tried.is_empty() => tried[0].1.clone(),
         _ => error.to_string(),
     };
-    let (why, mend) = match error {
+    let (why, remedy) = match error {
         // A TLS error includes its own remedy.
         ClientError::Tls { reason, .. } => cause_and_remedy(reason).unwrap_or((reason, &start)),
         _ => (text.as_str(), start.as_str()),
     };
-    Problem::new(tr!("{url} does not answer: {why}", url, why), mend)
+    Problem::new(tr!("{url} does not answer: {why}", url, why), remedy)
 }
 
 fn answers(seen: &Observations) -> Vec<Problem> {

@@ -21,7 +21,7 @@ use wattle_state::billing::Draft;
 
 use crate::api::failure::Failure;
 
-/// Intervals are kept for this many participants, recent visitors first. Another one's visit starts
+/// Intervals are kept for this many participants, recent visitors first. Any other visit starts
 /// a new draft.
 pub(super) const PARTICIPANTS_MAX: usize = 250;
 

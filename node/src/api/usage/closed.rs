@@ -92,7 +92,7 @@ async fn cache_day(api: &Api, day: Period) -> Result<(), Failure> {
     read.await
 }
 
-/// The participants with an interval meter. Another one's bill needs no days.
+/// The participants with an interval meter. Other participants' bills need no days.
 fn metered(state: &State, at: DeliveryInterval) -> BTreeSet<ParticipantId> {
     let meters = state.registry.meters().iter().map(|(_, meter)| meter);
     let meters = meters.filter(|meter| !state.billing.is_periodic(meter.id, at));

@@ -33,7 +33,7 @@ impl Connection {
     }
 
     /// Adds a header to every later request.
-    pub(crate) fn add_header(&mut self, (name, value): (&str, &str)) {
+    pub(crate) fn add_header(&mut self, name: &str, value: &str) {
         self.headers += &format!("{name}: {value}\r\n");
     }
 

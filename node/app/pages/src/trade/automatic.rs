@@ -278,7 +278,7 @@ fn schedule_inputs(point: &RegisteredPoint) -> Html {
                 label { input type="checkbox" name="weekday" value=(day) checked[day < 5]; (name) }
             }
         }
-        (fields::hours((32, 72)))
+        (fields::hours(32, 72))
         (fields::choice("mode", &tr!("Automatic trading"), modes, "trade"))
         (limit_inputs(point))
     }

@@ -73,7 +73,7 @@ pub(super) fn ends_too_early() -> String {
 }
 
 /// Selectors for a start and an end time.
-pub(super) fn hours((from, until): (u8, u8)) -> Html {
+pub(super) fn hours(from: u8, until: u8) -> Html {
     let select = |name, first: u8, chosen| {
         html! { select name=(name) {
             @for at in first..first + 96 { option value=(at) selected[at == chosen] { (time(at)) } }

@@ -118,7 +118,8 @@ pub(crate) fn form(
                 input type="date" name="day" required value=(day) min=(date(first.minus(1)))
                     max=(date(first.plus(ORDER_HORIZON_INTERVALS)));
             }
-            (fields::hours(fields.hours().unwrap_or((start, (start + 4).min(96)))))
+            @let (from, until) = fields.hours().unwrap_or((start, (start + 4).min(96)));
+            (fields::hours(from, until))
             (fields::amounts(fields.text("quantity"), fields.text("limit")))
             p.soft { (hint) }
             button { (tr!("Review order")) }
